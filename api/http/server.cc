@@ -1,5 +1,7 @@
 #include "api/http/server.h"
 
+#include <sys/socket.h>
+
 #include <algorithm>
 
 #include "api/http/server_state.h"
@@ -28,6 +30,21 @@ void admit(ServerState* server, const std::shared_ptr<const ListenerTls>& tls, D
   } else {
     Connection::turn_away(connection);
   }
+}
+
+void distribute(ServerState* acceptor, const std::shared_ptr<const ListenerTls>& tls,
+                Descriptor socket, const sockaddr_storage& peer) {
+  const auto load = [](const ServerState* server) { return server->open + server->arriving; };
+  ServerState* chosen = acceptor;
+  for (ServerState* const partner : acceptor->partners) {
+    if (!acceptor->stopping && load(partner) < load(chosen)) chosen = partner;
+  }
+  if (chosen == acceptor) return admit(chosen, tls, std::move(socket), peer);
+  ++chosen->arriving;
+  chosen->loop.post([chosen, tls, peer, handed = std::make_shared<Descriptor>(std::move(socket))] {
+    admit(chosen, tls, std::move(*handed), peer);
+    --chosen->arriving;
+  });
 }
 
 void close_waiting(ServerState& server, bool spares_new) {
@@ -152,7 +169,12 @@ HttpServer::~HttpServer() {  // NOLINT(bugprone-exception-escape): only without 
 
 void HttpServer::serve(int listening_descriptor, std::shared_ptr<const ListenerTls> tls) {
   const auto& state = impl_->state;
-  state->acceptor.serve(listening_descriptor, std::bind_front(&admit, state.get(), std::move(tls)));
+  state->acceptor.serve(listening_descriptor,
+                        std::bind_front(&distribute, state.get(), std::move(tls)));
+}
+
+void HttpServer::share_connections_with(HttpServer& other) {
+  impl_->state->partners.push_back(other.impl_->state.get());
 }
 
 void HttpServer::limit_connections_per_client(const HttpLimits& limits) {

@@ -70,6 +70,10 @@ class HttpServer {
   /// Serves a listening TCP or UNIX socket (a descriptor from base/net/listen.h; the server owns
   /// it from now on), with `tls` as HTTPS.
   void serve(int listening_descriptor, std::shared_ptr<const ListenerTls> tls = nullptr);
+  /// From now on, each connection that this server accepts goes to the server with the fewest:
+  /// this one, or one that was added. Call it before the loops run. `other` must exist while they
+  /// do.
+  void share_connections_with(HttpServer& other);
   /// Changes both limits per client, for new connections. Loop thread.
   void limit_connections_per_client(const HttpLimits& limits);
   /// Stops accepting, closes idle and parked connections, lets running responses finish for at most

@@ -45,7 +45,9 @@ struct ServerState : std::enable_shared_from_this<ServerState> {
   std::map<const ClientAccount*, std::weak_ptr<void>> body_permits;
   /// Written on the loop, read anywhere.
   std::atomic<std::uint64_t> open{0};
+  std::atomic<std::uint64_t> arriving{0};  ///< Connections on their way from another loop.
   std::atomic<std::uint64_t> parked{0};
+  std::vector<ServerState*> partners;  ///< See HttpServer::share_connections_with().
 
   /// One receive buffer and one head buffer serve all connections, because neither is in use across
   /// a suspension.

@@ -3,15 +3,61 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <list>
+#include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "api/rpc/served.h"
 #include "base/core/assert.h"
 #include "base/net/listener.h"
+#include "base/run/run_on.h"
 
 namespace conclave::api {
+
+namespace {
+
+/// A call that waits on a branch for the main loop's answer. Only the branch's task owns it, so
+/// either loop may end first.
+struct RelayedCall {
+  explicit RelayedCall(Loop& branch) : answered(branch) {}
+  Condition answered;
+  std::optional<Result<std::string>> answer;
+};
+
+Task<void> answer_relayed(const RpcHandler* handler, RpcPeer peer, std::string body, Loop* branch,
+                          std::weak_ptr<RelayedCall> call) {
+  Result<std::string> answer = co_await (*handler)(std::move(peer), std::move(body));
+  branch->post([call, answer = std::move(answer)]() mutable {
+    const auto waiting = call.lock();
+    if (waiting == nullptr) return;
+    waiting->answer = std::move(answer);
+    waiting->answered.notify_all();
+  });
+}
+
+Task<Result<RpcReply>> relay_call(Loop* branch, Loop* main, const RpcHandler* handler, RpcPeer peer,
+                                  std::string body) {
+  const auto call = std::make_shared<RelayedCall>(*branch);
+  main->post([main, branch, handler, peer = std::move(peer), body = std::move(body),
+              waiting = std::weak_ptr(call)]() mutable {
+    main->spawn("rpc call",
+                answer_relayed(handler, std::move(peer), std::move(body), branch, waiting));
+  });
+  while (!call->answer) co_await call->answered.wait_for(std::chrono::hours(1));
+  if (!*call->answer) co_return std::unexpected(std::move(*call->answer).error());
+  co_return RpcReply(std::move(**call->answer));
+}
+
+Task<Result<RpcReply>> reply_of(Task<Result<std::string>> work) {
+  Result<std::string> record = co_await std::move(work);
+  if (!record) co_return std::unexpected(std::move(record).error());
+  co_return RpcReply(std::move(*record));
+}
+
+}  // namespace
 
 struct RpcServer::State : std::enable_shared_from_this<State> {
   explicit State(std::shared_ptr<RpcSetting> with_setting)
@@ -22,10 +68,64 @@ struct RpcServer::State : std::enable_shared_from_this<State> {
   std::list<std::shared_ptr<Served>> served;
   Timer sweep_timer;
 
-  static Task<void> serve(std::shared_ptr<State> self, std::shared_ptr<Served> caller) {
+  std::map<RpcMethod, RpcHandler> plain_handlers;  ///< Branches relay calls to these.
+  std::vector<State*> branches;
+  State* trunk = nullptr;                    ///< Of a branch.
+  std::atomic<std::size_t> connections = 0;  ///< Also those on their way to this loop.
+
+  static Task<void> serve(std::shared_ptr<State> self, std::shared_ptr<FramedStream> stream,
+                          RpcIdentity identity, std::string welcome) {
+    const auto caller =
+        std::make_shared<Served>(self->setting, self->handlers, std::move(stream), identity);
     const auto at = self->served.insert(self->served.end(), caller);
-    co_await Served::run(caller);
+    co_await Served::run(caller, std::move(welcome));
     self->served.erase(at);
+    --self->connections;
+  }
+
+  /// Serves the connection here, or on a branch.
+  void place(std::shared_ptr<FramedStream> stream, const RpcIdentity& caller) {
+    State* chosen = this;
+    if (!caller.is_server && !branches.empty()) {
+      chosen = std::ranges::min(branches, {}, [](State* one) { return one->connections.load(); });
+      stream->move_to(chosen->setting->loop);
+    }
+    ++chosen->connections;
+    auto begin = [chosen, stream = std::move(stream), caller,
+                  welcome = encode_welcome(encode_rpc_identity(setting->self()))] {
+      chosen->setting->loop.spawn("rpc connection",
+                                  serve(chosen->shared_from_this(), stream, caller, welcome));
+    };
+    chosen == this ? begin() : chosen->setting->loop.post(std::move(begin));
+  }
+
+  /// Makes this branch relay the method.
+  void relay(RpcMethod method, const RpcHandler& handler) {
+    handlers->emplace(
+        method, [this, &handler](RpcPeer peer, std::string body, const std::shared_ptr<CallEnd>&) {
+          return relay_call(&setting->loop, &trunk->setting->loop, &handler, std::move(peer),
+                            std::move(body));
+        });
+  }
+
+  /// Runs `step` here, and soon on the branches.
+  void everywhere(void (State::*step)()) {
+    (this->*step)();
+    for (State* const branch : branches)
+      branch->setting->loop.post([branch, step] { (branch->*step)(); });
+  }
+
+  void refuse_calls() {
+    setting->refuses_calls = true;
+    for (const auto& caller : served) caller->say_goodbye();
+  }
+
+  Task<Pending> add_pending(Pending found) const {
+    for (const auto& caller : served) {
+      found.calls = found.calls || caller->may_call();
+      found.replies = found.replies || caller->has_replies();
+    }
+    co_return found;
   }
 
   void send_away(std::shared_ptr<FramedStream> stream, const std::string& who, Refusal refusal) {
@@ -50,29 +150,31 @@ struct RpcServer::State : std::enable_shared_from_this<State> {
   }
 };
 
-namespace {
-
-Task<Result<RpcReply>> reply_of(Task<Result<std::string>> work) {
-  Result<std::string> record = co_await std::move(work);
-  if (!record) co_return std::unexpected(std::move(record).error());
-  co_return RpcReply(std::move(*record));
-}
-
-}  // namespace
-
 RpcServer::RpcServer(Loop& loop, RpcOptions options, RpcSelf self, RpcMet met, Metrics& metrics)
     : state_(std::make_shared<State>(std::make_shared<RpcSetting>(
           loop, options, std::move(self), std::move(met), metrics, "server"))) {
   state_->keep_sweeping();
 }
 
-RpcServer::~RpcServer() { state_->stop(); }
+RpcServer::RpcServer(Loop& loop, RpcServer& main, Metrics& metrics)
+    : RpcServer(loop, main.state_->setting->options, nullptr, nullptr, metrics) {
+  state_->trunk = main.state_.get();
+  state_->trunk->branches.push_back(state_.get());
+  for (const auto& [method, handler] : state_->trunk->plain_handlers)
+    state_->relay(method, handler);
+}
+
+RpcServer::~RpcServer() {
+  if (state_->trunk != nullptr) std::erase(state_->trunk->branches, state_.get());
+  state_->stop();
+}
 
 void RpcServer::add(RpcMethod method, RpcHandler handler) {
-  add_lasting(method, [inner = std::move(handler)](RpcPeer peer, std::string body,
-                                                   const std::shared_ptr<CallEnd>&) {
-    return reply_of(inner(std::move(peer), std::move(body)));
+  const RpcHandler& kept = state_->plain_handlers[method] = std::move(handler);
+  add_lasting(method, [&kept](RpcPeer peer, std::string body, const std::shared_ptr<CallEnd>&) {
+    return reply_of(kept(std::move(peer), std::move(body)));
   });
+  for (State* const branch : state_->branches) branch->relay(method, kept);
 }
 
 void RpcServer::add_lasting(RpcMethod method, LastingHandler handler) {
@@ -103,25 +205,19 @@ void RpcServer::accept(std::shared_ptr<FramedStream> stream, const Hello& hello)
     return state_->send_away(std::move(stream), who, std::move(*refusal));
   }
   if (setting.met) setting.met(*caller);
-  setting.loop.spawn("rpc connection", State::serve(state_, std::make_shared<Served>(
-                                                                state_->setting, state_->handlers,
-                                                                std::move(stream), *caller)));
+  state_->place(std::move(stream), *caller);
 }
 
-void RpcServer::refuse_calls() {
-  state_->setting->refuses_calls = true;
-  for (const auto& caller : state_->served) caller->say_goodbye();
+void RpcServer::refuse_calls() { state_->everywhere(&State::refuse_calls); }
+
+Task<RpcServer::Pending> RpcServer::pending() const {
+  Pending found = co_await state_->add_pending({});
+  for (const State* const branch : state_->branches)
+    found = co_await run_on(branch->setting->loop, branch->add_pending(found));
+  co_return found;
 }
 
-bool RpcServer::expects_calls() const {
-  return std::ranges::any_of(state_->served, [](const auto& one) { return one->may_call(); });
-}
-
-bool RpcServer::has_replies() const {
-  return std::ranges::any_of(state_->served, [](const auto& one) { return one->has_replies(); });
-}
-
-void RpcServer::stop() { state_->stop(); }
+void RpcServer::stop() { state_->everywhere(&State::stop); }
 
 std::size_t RpcServer::open_connections() const { return state_->served.size(); }
 

@@ -1,7 +1,11 @@
 #pragma once
 
 /// Answers the calls of other nodes: each in a task of its own, many at a time on one connection.
-/// Loop thread only (main).
+/// Loop thread only.
+///
+/// A server's main loop may have *branches* on other loops. It judges every hello, and hands an
+/// agent's connection to the branch with the fewest. A branch relays calls to the handlers
+/// that the main loop got by add(), and needs its own for add_lasting().
 
 #include <memory>
 
@@ -16,6 +20,8 @@ namespace conclave::api {
 class RpcServer final : public RpcHandlers {
  public:
   RpcServer(Loop& loop, RpcOptions options, RpcSelf self, RpcMet met, Metrics& metrics);
+  /// A branch of `main`. Construct it before the loops run; it must exist while they do.
+  RpcServer(Loop& loop, RpcServer& main, Metrics& metrics);
   ~RpcServer() override;
   RpcServer(const RpcServer&) = delete;
   RpcServer& operator=(const RpcServer&) = delete;
@@ -28,11 +34,15 @@ class RpcServer final : public RpcHandlers {
   /// Answers new calls with ErrorCode::io, so that they are made elsewhere: this node is stopping.
   /// Calls under way go on, and callers are told to make no more.
   void refuse_calls();
-  /// After refuse_calls(): a call may still arrive. Its caller would not learn that it was not
-  /// executed if the connection were closed now.
-  bool expects_calls() const;
-  /// Some replies have not been sent completely. Bodies without an end do not count.
-  bool has_replies() const;
+  struct Pending {
+    /// After refuse_calls(): a call may still arrive. Its caller would not learn that it was not
+    /// executed if the connection were closed now.
+    bool calls = false;
+    /// Some replies have not been sent completely. Bodies without an end do not count.
+    bool replies = false;
+  };
+  /// Like refuse_calls() and stop(), it includes the branches.
+  Task<Pending> pending() const;
   /// Closes all connections, so that callers do not learn the outcome of their calls. Handlers that
   /// are running go on; no others are called.
   void stop();

@@ -62,12 +62,11 @@ Served::Served(std::shared_ptr<RpcSetting> setting, std::shared_ptr<const RpcHan
       inbox_(setting_->options.body_bytes_max, setting_->options.queued_bytes_max),
       drained_(setting_->loop) {}
 
-Task<void> Served::run(std::shared_ptr<Served> self) {
+Task<void> Served::run(std::shared_ptr<Served> self, std::string welcome) {
   const auto& stream = self->stream_;
   stream->set_silence_max(self->setting_->silence_max());
   stream->set_frame_limit(rpc_frame_bytes_max);
   stream->set_meter(self->setting_->meter());
-  const std::string welcome = encode_welcome(encode_rpc_identity(self->setting_->self()));
   Result<void> ended = co_await stream->write(welcome);
   if (ended) {
     stream->set_source([weak = std::weak_ptr(self)](std::string& out) {

@@ -31,9 +31,9 @@ class Served : public std::enable_shared_from_this<Served> {
          std::shared_ptr<FramedStream> stream, const RpcIdentity& caller);
 
   /// Welcomes the caller and answers until the connection ends.
-  static Task<void> run(std::shared_ptr<Served> self);
+  static Task<void> run(std::shared_ptr<Served> self, std::string welcome);
   void sweep();
-  /// See RpcServer::has_replies().
+  /// See RpcServer::Pending.
   bool has_replies() const {
     return stream_->is_open() && (outbox_.bytes() > 0 || finite_bodies_ > 0);
   }

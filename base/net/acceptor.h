@@ -23,7 +23,7 @@ struct sockaddr_storage;
 
 namespace conclave {
 
-/// Loop thread only. Several loops may accept from duplicates of one socket.
+/// Loop thread only.
 class Acceptor {
  public:
   /// Receives a non-blocking socket. The handler may stop the acceptor, but must not destroy it.

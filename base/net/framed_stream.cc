@@ -10,6 +10,7 @@
 #include "base/net/address.h"
 #include "base/net/hello.h"
 #include "base/net/tls/tls_error.h"
+#include "base/run/file.h"
 
 namespace conclave {
 
@@ -33,7 +34,7 @@ std::shared_ptr<FramedStream> FramedStream::create(Loop& loop, StreamSocket sock
 }
 
 FramedStream::FramedStream(Private, Loop& loop, StreamSocket socket, std::shared_ptr<void> lease)
-    : loop_(loop),
+    : loop_(&loop),
       socket_(std::move(socket)),
       lease_(std::move(lease)),
       deadline_(loop.executor()),
@@ -41,6 +42,22 @@ FramedStream::FramedStream(Private, Loop& loop, StreamSocket socket, std::shared
       buffer_(hello_bytes_max) {}
 
 FramedStream::~FramedStream() = default;
+
+void FramedStream::move_to(Loop& other) {
+  CONCLAVE_ASSERT(!pumping_ && !writing_);
+  boost::system::error_code error;
+  const auto protocol = socket_.local_endpoint(error).protocol();
+  Descriptor descriptor(socket_.release(error));
+  socket_ = StreamSocket(other.executor());
+  if (descriptor) socket_.assign(protocol, descriptor.get(), error);
+  if (!socket_.is_open()) close("the connection cannot be moved to another thread");
+  if (socket_.is_open()) descriptor.release();
+  deadline_ = Timer(other.executor());
+  lease_ = std::shared_ptr<void>(nullptr, [home = loop_, lease = lease_](void*) mutable {
+    home->post([released = std::move(lease)] {});
+  });
+  loop_ = &other;
+}
 
 void FramedStream::set_silence_max(Nanos silence_max) { set_link_options(socket_, silence_max); }
 
@@ -74,11 +91,8 @@ Task<Result<void>> FramedStream::start_tls(NodeTls tls, bool server) {
 }
 
 bool FramedStream::is_revoked() const {
-  if (!with_.certificates) return false;
-  const auto& revoked = with_.certificates->options().tls.revoked;
-  if (certified_node_) return conclave::is_revoked(*certified_node_, revoked);
-  // A connection from before certificates were demanded may be that of any node.
-  return !revoked.empty() && with_.demands_certificate() && !(tls_ && tls_->has_certificate());
+  return with_.certificates &&
+         with_.certificates->is_revoked(certified_node_, tls_ && tls_->has_certificate());
 }
 
 Task<std::optional<char>> FramedStream::first_byte() {
@@ -161,8 +175,8 @@ void FramedStream::set_source(Source source) {
 
 void FramedStream::wake() {
   if (!open_ || !source_ || std::exchange(pumping_, true)) return;
-  loop_.at_end_of_iteration([self = shared_from_this()] {
-    if (self->open_) self->loop_.spawn("framed stream", pump(self));
+  loop_->at_end_of_iteration([self = shared_from_this()] {
+    if (self->open_) self->loop_->spawn("framed stream", pump(self));
   });
 }
 

@@ -47,6 +47,10 @@ class FramedStream : public std::enable_shared_from_this<FramedStream> {
   FramedStream(Private, Loop& loop, StreamSocket socket, std::shared_ptr<void> lease);
   ~FramedStream();
 
+  /// Hands the stream to another loop, which alone may use it afterwards. No operation may be under
+  /// way. The lease is still released on the present loop, which must outlive the stream.
+  void move_to(Loop& other);
+
   /// See address.h and FrameBuffer. Also applies to received frames not yet taken.
   void set_silence_max(Nanos silence_max);
   void set_frame_limit(std::size_t frame_bytes_max) { buffer_.set_limit(frame_bytes_max); }
@@ -115,7 +119,7 @@ class FramedStream : public std::enable_shared_from_this<FramedStream> {
   Task<Result<std::size_t>> write_some(std::string_view bytes);
   Error closed_error() const;
 
-  Loop& loop_;
+  Loop* loop_;
   StreamSocket socket_;
   NodeTls with_;  ///< What tls_ was made from.
   std::unique_ptr<TlsStream> tls_;

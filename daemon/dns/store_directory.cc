@@ -49,9 +49,9 @@ bool changes_permissions(const ChangeSet& changes) {
 
 }  // namespace
 
-StoreDirectory::StoreDirectory(Loop& main, Loop& dns_loop, const Clock& clock, Replica& replica,
+StoreDirectory::StoreDirectory(Loop& reading, Loop& dns_loop, const Clock& clock, Replica& replica,
                                Reader& reader, std::string node_name, Rng rng)
-    : main_(main),
+    : reading_(reading),
       dns_loop_(dns_loop),
       clock_(clock),
       replica_(replica),
@@ -61,7 +61,7 @@ StoreDirectory::StoreDirectory(Loop& main, Loop& dns_loop, const Clock& clock, R
 
 void StoreDirectory::permit(std::shared_ptr<const ServerSettings> settings,
                             std::function<std::string()> token) {
-  main_.post([this, settings = std::move(settings), token = std::move(token)] {
+  reading_.post([this, settings = std::move(settings), token = std::move(token)] {
     settings_ = settings;
     token_ = token;
     ++acl_changes_;
@@ -93,22 +93,22 @@ void StoreDirectory::pass_on(const ChangeSet& changes) {
 
 Task<Result<dns::Finding>> StoreDirectory::find(dns::Subject subject, dns::Freshness freshness) {
   if (!subject.datacenter.empty()) {
-    co_return co_await run_on(main_, ask(std::move(subject), freshness));
+    co_return co_await run_on(reading_, ask(std::move(subject), freshness));
   }
   const ReadinessFacts facts = readiness_facts(replica_);
   const bool accepts_stale =
       freshness.allow_stale && std::chrono::milliseconds(facts.silence_ms) <= freshness.max_stale;
   if (readiness_of(facts) == Readiness::stalled) {
     // The leader answers. If it is lost too, an old answer is better than none.
-    Result<dns::Finding> current = co_await run_on(main_, ask(subject, freshness));
+    Result<dns::Finding> current = co_await run_on(reading_, ask(subject, freshness));
     if (current || !accepts_stale) co_return current;
   } else if (!accepts_stale || !serves_stale_reads(facts)) {
     CONCLAVE_CO_TRY(
         co_await replica_.read_permit(accepts_stale ? Consistency::stale : Consistency::standard));
   }
-  Result<dns::Finding> finding = co_await run_on(main_, look(subject));
+  Result<dns::Finding> finding = co_await run_on(reading_, look(subject));
   if (!finding || finding->datacenter.empty()) co_return finding;
-  co_return co_await run_on(main_, ask(std::move(subject), freshness));
+  co_return co_await run_on(reading_, ask(std::move(subject), freshness));
 }
 
 Task<Result<dns::Finding>> StoreDirectory::ask(dns::Subject subject, dns::Freshness freshness) {
@@ -122,22 +122,23 @@ Task<Result<dns::Finding>> StoreDirectory::ask(dns::Subject subject, dns::Freshn
 }
 
 Task<Result<dns::Finding>> StoreDirectory::look(dns::Subject subject) {
+  const std::uint64_t acl_changes = acl_changes_;  // The snapshot shows at least these.
   const ReadSnapshot snapshot = reader_.open();
   const ReadRows& rows = snapshot.rows();
   const Viewer viewer{.agent_node = node_name_, .datacenter = settings_->datacenter};
   if (!settings_->acl.enabled) co_return look_up(PermittedRows(rows), subject, viewer, rng_);
   const GrantSettings settings = settings_->grant_settings();
   const Nanos now = clock_.wall_now();
-  const auto granted = grant(rows, settings, now);
+  const auto granted = grant(rows, settings, acl_changes, now);
   if (!granted.has_value()) co_return std::unexpected(granted.error());
   const PermittedRows permitted(rows, **granted, settings, now);
   co_return look_up(permitted, subject, viewer, rng_);
 }
 
 Result<api::SharedGrant> StoreDirectory::grant(const ReadRows& rows, const GrantSettings& settings,
-                                               Nanos now) {
+                                               std::uint64_t acl_changes, Nanos now) {
   const std::string secret = token_ ? token_() : std::string();
-  if (const CachedGrant* kept = grants_.find(secret, acl_changes_, now)) return kept->grant;
+  if (const CachedGrant* kept = grants_.find(secret, acl_changes, now)) return kept->grant;
   CONCLAVE_TRY_ASSIGN(api::SharedGrant found, grant_of(rows, secret, settings, now));
   return grants_.insert(secret, {.grant = std::move(found)}).grant;
 }

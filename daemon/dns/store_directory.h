@@ -2,6 +2,7 @@
 
 /// A server's state as the source of DNS: for its own DNS server, and for the agents that ask it.
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -27,14 +28,14 @@ namespace conclave::daemon {
 /// router.
 void add_dns_routes(api::Router& router, ServerContext& context);
 
-/// Looks up findings on main, where the state can always be read, and gets changes from there. So
-/// DNS shows a write as soon as it has been acknowledged, and costs main nothing while nothing
-/// changes.
+/// Looks up findings in the state, and gets changes from main. So DNS shows a write as soon as it
+/// has been acknowledged, and costs main nothing while nothing changes.
 class StoreDirectory final : public dns::Directory {
  public:
-  /// References must outlive this object. `reader` belongs to main. `node_name` is this server's.
-  StoreDirectory(Loop& main, Loop& dns_loop, const Clock& clock, Replica& replica, Reader& reader,
-                 std::string node_name, Rng rng);
+  /// References must outlive this object. `reader` belongs to the loop `reading`, which
+  /// is main or the DNS loop. `node_name` is this server's.
+  StoreDirectory(Loop& reading, Loop& dns_loop, const Clock& clock, Replica& replica,
+                 Reader& reader, std::string node_name, Rng rng);
 
   /// With access control DNS shows what the holder of `token()` may see, or of the anonymous one.
   /// Before the first find(), and again when settings or token have changed. Any loop.
@@ -54,23 +55,24 @@ class StoreDirectory final : public dns::Directory {
  private:
   Task<Result<dns::Finding>> look(dns::Subject subject);
   Task<Result<dns::Finding>> ask(dns::Subject subject, dns::Freshness freshness);
-  Result<api::SharedGrant> grant(const ReadRows& rows, const GrantSettings& settings, Nanos now);
+  Result<api::SharedGrant> grant(const ReadRows& rows, const GrantSettings& settings,
+                                 std::uint64_t acl_changes, Nanos now);
   void pass_on(const ChangeSet& changes);
 
-  Loop& main_;
+  Loop& reading_;
   Loop& dns_loop_;
   const Clock& clock_;
   Replica& replica_;
   Reader& reader_;
   const std::string node_name_;
   api::Upstream* upstream_ = nullptr;
-  // All of them are main's.
+  std::atomic<std::uint64_t> acl_changes_ = 0;
+  dns::ChangeListener* listener_ = nullptr;
+  // These belong to the reading loop.
   Rng rng_;
   std::shared_ptr<const ServerSettings> settings_ = std::make_shared<const ServerSettings>();
   std::function<std::string()> token_;
   TokenCache grants_;
-  std::uint64_t acl_changes_ = 0;
-  dns::ChangeListener* listener_ = nullptr;
 };
 
 }  // namespace conclave::daemon

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <string>
 
 #include "api/http/message.h"
@@ -49,6 +50,13 @@ struct GatheredCoordinates {
   bool is_scheduled = false;
 };
 
+/// What is the same on all loops of a server, because a client's next connection may use another.
+struct ServerWide {
+  std::mutex mutex;
+  GatheredCoordinates coordinates;
+  PickMemories picks;
+};
+
 struct ServerContext : AccessContext {
   ClusterOperations& cluster;
   LeaderForwarder& forwarder;
@@ -66,8 +74,7 @@ struct ServerContext : AccessContext {
   FileShrinker* shrinker = nullptr;
   /// Answers a request as one of this server's own agent. The response is never parked.
   std::function<Task<api::Response>(api::Request)> ask_self = nullptr;
-  GatheredCoordinates coordinates = {};
-  PickMemories picks = {};
+  std::shared_ptr<ServerWide> wide = std::make_shared<ServerWide>();
   std::shared_ptr<KnownServices> known_services = std::make_shared<KnownServices>();
   /// Made when it is first needed (lock_calls.h).
   std::shared_ptr<api::ConnectionLocks> connection_locks = nullptr;

@@ -56,7 +56,9 @@ struct GetCoordinate {
 /// What many requesters sent, each of whom might.
 Task<void> write_later(ServerContext* context) {
   co_await sleep_for(context->loop, context->settings->coordinate_update_period);
-  GatheredCoordinates gathered = std::exchange(context->coordinates, {});
+  std::unique_lock lock(context->wide->mutex);
+  GatheredCoordinates gathered = std::exchange(context->wide->coordinates, {});
+  lock.unlock();
   UpdateCoordinates command;
   for (auto& [node, update] : gathered.updates) command.updates.push_back(std::move(update));
   const std::size_t count = command.updates.size();
@@ -65,6 +67,20 @@ Task<void> write_later(ServerContext* context) {
   if (!outcome.has_value()) {
     log_warn("coordinate", "dropped {} coordinate updates: {}", count, outcome.error().message);
   }
+}
+
+/// False if too many updates are waiting.
+bool gather(ServerContext* context, api::NodeCoordinate update) {
+  const std::string node = to_lower_ascii(update.node);
+  std::unique_lock lock(context->wide->mutex);
+  GatheredCoordinates& gathered = context->wide->coordinates;
+  if (gathered.updates.size() >= coordinate_updates_max && !gathered.updates.contains(node))
+    return false;
+  gathered.updates[node] = std::move(update);
+  const bool is_first = !std::exchange(gathered.is_scheduled, true);
+  lock.unlock();
+  if (is_first) context->loop.spawn("coordinate updates", write_later(context));
+  return true;
 }
 
 struct UpdateBody {
@@ -114,15 +130,8 @@ Task<api::Response> coordinate::update(ServerContext* context, Requester request
   const auto allowed =
       co_await authorize_write(context, &requester, api::Resource::node, parsed->node);
   if (!allowed.has_value()) co_return api::error_response(allowed.error());
-  GatheredCoordinates& gathered = context->coordinates;
-  const std::string node = to_lower_ascii(parsed->node);
-  if (gathered.updates.size() >= coordinate_updates_max && !gathered.updates.contains(node)) {
+  if (!gather(context, std::move(*parsed)))
     co_return co_await refused(ErrorCode::too_many, "too many coordinate updates at once");
-  }
-  gathered.updates[node] = std::move(*parsed);
-  if (!std::exchange(gathered.is_scheduled, true)) {
-    context->loop.spawn("coordinate updates", write_later(context));
-  }
   co_return api::empty_response();
 }
 

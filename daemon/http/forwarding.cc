@@ -49,17 +49,17 @@ constexpr Nanos leader_wait_max = std::chrono::seconds(1);
 constexpr Nanos leader_wait_interval = std::chrono::milliseconds(20);
 
 struct Answering {
-  Loop& main;
+  Loop& loop;
   Replica& replica;
   const AnswerForwarded answer;
-  std::size_t& writes;
+  std::atomic<std::size_t>& writes;
 };
 
-Task<bool> find_leader(Loop* main, Replica* replica) {
+Task<bool> find_leader(Loop* loop, Replica* replica) {
   const Nanos deadline = system_clock().boot_now() + leader_wait_max;
   while (replica->leader().leader_address.empty()) {
     if (system_clock().boot_now() >= deadline) co_return false;
-    co_await sleep_for(*main, leader_wait_interval);
+    co_await sleep_for(*loop, leader_wait_interval);
   }
   co_return true;
 }
@@ -104,10 +104,10 @@ Task<Result<api::RpcReply>> answer_call(std::shared_ptr<const Answering> with, a
   }
   const bool needs_leader = !call.request.path.starts_with("/v1/operator/clients/");
   const bool may_go_elsewhere = !call.node.empty() && !api::is_read(call.request) && needs_leader;
-  const std::size_t write = may_go_elsewhere && !call.request.has_parameter("wait") ? 1 : 0;
-  with->writes += write;
-  if (may_go_elsewhere && !co_await find_leader(&with->main, &with->replica)) {
-    with->writes -= write;
+  const bool is_counted = may_go_elsewhere && !call.request.has_parameter("wait");
+  if (is_counted) ++with->writes;
+  if (may_go_elsewhere && !co_await find_leader(&with->loop, &with->replica)) {
+    if (is_counted) --with->writes;
     co_return fail(ErrorCode::io, Reason::no_leader, std::string(api::no_cluster_leader));
   }
   // A request from a server is served here; one from an agent may be forwarded to the leader.
@@ -115,7 +115,7 @@ Task<Result<api::RpcReply>> answer_call(std::shared_ptr<const Answering> with, a
   const bool takes_body = !call.request.header(api::takes_body_header).empty();
   const bool is_list = asks_for_list(call.request);
   api::Response response = co_await with->answer(std::move(call.request), end);
-  with->writes -= write;
+  if (is_counted) --with->writes;
   if (takes_body && is_list) send_in_pieces(response, caller);
   if (!takes_body) {
     if (const auto* stream = std::get_if<std::unique_ptr<api::BodyStream>>(&response.body)) {
@@ -213,9 +213,9 @@ api::HandlerFunction relayed_while_stalled(const Endpoint& endpoint,
   };
 }
 
-api::LastingHandler forwarded_handler(Loop& main, Replica& replica, AnswerForwarded answer,
-                                      std::size_t& writes) {
-  return [with = std::make_shared<const Answering>(main, replica, std::move(answer), writes)](
+api::LastingHandler forwarded_handler(Loop& loop, Replica& replica, AnswerForwarded answer,
+                                      std::atomic<std::size_t>& writes) {
+  return [with = std::make_shared<const Answering>(loop, replica, std::move(answer), writes)](
              const api::RpcPeer& caller, std::string body, std::shared_ptr<api::CallEnd> end) {
     return answer_call(with, caller, std::move(end), std::move(body));
   };

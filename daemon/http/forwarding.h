@@ -5,6 +5,7 @@
 /// request at most once. Without a leader the request waits up to the hold timeout, then fails with
 /// 500 `No cluster leader`.
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -64,14 +65,14 @@ api::HandlerFunction relayed_while_stalled(const Endpoint& endpoint,
                                            ServerContext& context);
 
 /// Serves a forwarded request; the response is never parked. `end` reports whether the caller is
-/// still waiting. Called and resumed on the main loop.
+/// still waiting. Called and resumed on the handler's loop.
 using AnswerForwarded =
     std::function<Task<api::Response>(api::Request request, std::shared_ptr<api::CallEnd> end)>;
 
-/// Serves requests forwarded by other nodes, on `main`. A write from an agent waits only a second
+/// Serves requests forwarded by other nodes, on `loop`. A write from an agent waits only a second
 /// for a leader, then fails with ErrorCode::io so that the agent tries another server. `writes`
 /// counts those under way that do not wait for a lock or a task; a stop lets them finish.
-api::LastingHandler forwarded_handler(Loop& main, Replica& replica, AnswerForwarded answer,
-                                      std::size_t& writes);
+api::LastingHandler forwarded_handler(Loop& loop, Replica& replica, AnswerForwarded answer,
+                                      std::atomic<std::size_t>& writes);
 
 }  // namespace conclave::daemon

@@ -139,8 +139,11 @@ Evaluation pick_now(ServerContext& context, const ReadRows& rows, const PickRequ
     body = "This service has no healthy instance";
     return {.index = healthy.index, .found = false, .form = Form::missing_text};
   }
+  const std::vector<PickCandidate> candidates = candidates_of(healthy);
+  std::unique_lock lock(context.wide->mutex);
   const std::size_t picked =
-      pick_one(wanted.options, candidates_of(healthy), context.picks.of(list), context.rng);
+      pick_one(wanted.options, candidates, context.wide->picks.of(list), context.rng);
+  lock.unlock();
   const StoredEntry& entry = healthy.entries[picked];
   if (wanted.as_text) {
     body = address_of(entry.read());

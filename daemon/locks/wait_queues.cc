@@ -9,6 +9,7 @@
 
 #include "base/core/printable.h"
 #include "base/run/sleep.h"
+#include "daemon/locks/worker_order.h"
 #include "daemon/read/queue_read.h"
 #include "daemon/request/authorization/command_permissions.h"
 #include "daemon/request/cluster_state.h"
@@ -50,6 +51,7 @@ struct TaskWaiter {
   const Requester requester;
   const Command command;
   Timer timer;
+  std::uint64_t ticket = 0;                         ///< See WorkerOrder.
   std::function<void(Result<TakenTask>)> complete;  ///< Empty once completed or cancelled.
   bool is_trying = false;                           ///< A take is in flight, or has succeeded.
   bool has_timed_out = false;                       ///< The wait has timed out.
@@ -60,14 +62,22 @@ struct TaskWaiter {
   }
 };
 
-/// The workers waiting on one task queue. Exists only while at least one worker is waiting.
+/// One loop's workers waiting on one task queue. Exists only while one is waiting.
 class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
  public:
   WaitQueue(AccessContext& context, std::string queue)
-      : context_(context), queue_(std::move(queue)) {}
+      : context_(context), queue_(std::move(queue)), order_(context.service<WorkerOrder>()) {}
+  ~WaitQueue() {
+    for (const auto& waiter : waiters_) order_->leave(queue_, waiter->ticket);
+  }
+  WaitQueue(const WaitQueue&) = delete;
+  WaitQueue& operator=(const WaitQueue&) = delete;
 
   void join(const std::shared_ptr<TaskWaiter>& waiter, Nanos wait) {
     waiters_.push_back(waiter);
+    waiter->ticket = order_->join(queue_, context_.loop, [wait_queue = weak_from_this()] {
+      if (const auto alive = wait_queue.lock()) alive->schedule_serve();
+    });
     waiter->timer.expires_after(wait);
     waiter->timer.async_wait(
         [wait_queue = weak_from_this(), waiter](const boost::system::error_code& error) {
@@ -78,7 +88,10 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
     if (subscriber_ == nullptr) listen();
     schedule_serve();
   }
-  void leave(const std::shared_ptr<TaskWaiter>& waiter) { waiters_.remove(waiter); }
+  void leave(const std::shared_ptr<TaskWaiter>& waiter) {
+    order_->leave(queue_, waiter->ticket);
+    waiters_.remove(waiter);
+  }
 
  private:
   /// Fires on the next change of the task queue.
@@ -135,8 +148,9 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
     if (is_cut_off(context_.replica)) return fail_idle_waiters();
     std::vector<std::shared_ptr<TaskWaiter>> next;
     const std::uint64_t ready = ready_tasks();
+    const std::uint64_t last_served = order_->last_of_first(queue_, ready);
     for (const auto& waiter : waiters_) {
-      if (trying_ >= ready) break;
+      if (trying_ >= ready || waiter->ticket > last_served) break;
       if (std::exchange(waiter->is_trying, true)) continue;
       ++trying_;
       next.push_back(waiter);
@@ -217,6 +231,7 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
 
   AccessContext& context_;
   const std::string queue_;
+  const std::shared_ptr<WorkerOrder> order_;
   std::list<std::shared_ptr<TaskWaiter>> waiters_;  ///< In arrival order.
   std::uint64_t trying_ = 0;
   bool is_scheduled_ = false;

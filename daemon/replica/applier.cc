@@ -77,12 +77,10 @@ std::size_t Applier::apply(std::span<const raft::Entry> entries) {
   const std::size_t queued = proposer_.queued();
   proposer_.settle_skipped(entries.front().index);
   const Nanos began = context_.clock.boot_now();
-  const auto changes = std::make_shared<ChangeSet>();
   std::vector<Decided> decided;
   std::span<const raft::Entry> left = entries;
   do {
-    left = apply_batch(left, *changes, decided);
-    if (std::exchange(is_at_verification_, false) && on_verification_) on_verification_();
+    left = apply_batch(left, decided);
   } while (!left.empty() && !is_slice_over());
   entries = entries.first(entries.size() - left.size());
   context_.metrics.applied_entries.add(entries.size());
@@ -90,7 +88,6 @@ std::size_t Applier::apply(std::span<const raft::Entry> entries) {
   const Nanos ended = context_.clock.boot_now();
   context_.metrics.apply_time.observe(ended - began);
 
-  if (changes->revision != 0) notify_listeners(changes);
   for (auto& [of_entry, outcomes] : decided) {
     for (std::size_t i = 0; i < of_entry.size(); ++i) {
       times_.observe(of_entry[i].command, ended - of_entry[i].accepted);
@@ -117,21 +114,26 @@ void Applier::begin_slice_soon() {
 }
 
 std::span<const raft::Entry> Applier::apply_batch(std::span<const raft::Entry> entries,
-                                                  ChangeSet& changes,
                                                   std::vector<Decided>& decided) {
-  const auto batch = context_.store.begin();
+  const auto changes = std::make_shared<ChangeSet>();
+  auto batch = context_.store.begin();
   batch_time_.reset();
   Rows& rows = observer_ != nullptr ? observer_->observe(batch->rows()) : batch->rows();
   std::size_t count = 0;
   while (count < entries.size() && !is_at_verification_ && (count == 0 || !is_slice_over())) {
     const raft::Entry& entry = entries[count++];
-    apply_entry(entry, rows, changes, decided);
+    apply_entry(entry, rows, *changes, decided);
     if (observer_ != nullptr) {
       observer_->entry_applied(entry.index.value, batch_time_.value_or(ApplyTime{}));
     }
   }
   if (batch_time_) record_time(*batch_time_, batch->rows());
-  batch->commit({entries[count - 1].index.value, entries[count - 1].term.value});
+  const AppliedPosition end{entries[count - 1].index.value, entries[count - 1].term.value};
+  const bool has_changes = changes->revision != 0;
+  if (has_changes && announce_) announce_(end.index, changes);
+  std::exchange(batch, nullptr)->commit(end);
+  if (std::exchange(is_at_verification_, false) && on_verification_) on_verification_();
+  if (has_changes) notify_listeners(changes);
   return entries.subspan(count);
 }
 
@@ -285,6 +287,7 @@ void Applier::state_replaced() {
     context_.cluster_clock.applied(stored_cluster_time_ms(snapshot.rows()));
   }
   context_.metrics.applied_index.set(static_cast<double>(context_.applied().value));
+  if (announce_) announce_(context_.applied().value, changes);
   notify_listeners(changes);
   reads_.applied();
   context_.answers.deliver();

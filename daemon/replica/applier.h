@@ -29,6 +29,7 @@ namespace conclave::daemon {
 class Applier {
  public:
   using Listener = std::function<void(const std::shared_ptr<const ChangeSet>&)>;
+  using Announce = std::function<void(std::uint64_t index, std::shared_ptr<const ChangeSet>)>;
 
   Applier(ReplicaContext& context, Proposer& proposer, ReadGate& reads, Metrics& metrics)
       : context_(context), proposer_(proposer), reads_(reads), times_(metrics) {}
@@ -36,6 +37,9 @@ class Applier {
   void set_restorer(Restorer& restorer) { restorer_ = &restorer; }
   void set_observer(ApplyObserver& observer) { observer_ = &observer; }
   void on_changes(Listener listener) { listeners_.push_back(std::move(listener)); }
+  /// `announce` gets the same changes before any thread can see their batch, which ends at `index`.
+  /// Only the changes of a replaced state come afterwards. It must not read the state.
+  void before_changes(Announce announce) { announce_ = std::move(announce); }
 
   /// `listener` is called after each entry that began or ended a verification, when the store holds
   /// exactly the state after that entry. It must not propose or apply anything.
@@ -62,8 +66,8 @@ class Applier {
 
   bool is_slice_over() const;
   void begin_slice_soon();
-  /// Commits one transaction, and returns the entries that are left for the next.
-  std::span<const raft::Entry> apply_batch(std::span<const raft::Entry> entries, ChangeSet& changes,
+  /// Commits one batch and notifies the listeners. Returns the entries that are left.
+  std::span<const raft::Entry> apply_batch(std::span<const raft::Entry> entries,
                                            std::vector<Decided>& decided);
   void apply_entry(const raft::Entry& entry, Rows& rows, ChangeSet& changes,
                    std::vector<Decided>& decided);
@@ -89,6 +93,7 @@ class Applier {
   bool is_slice_due_ = false;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();  ///< For posted handlers.
   std::vector<Listener> listeners_;
+  Announce announce_;
   /// Timestamp of the batch being applied; stored once, at the end of the batch.
   std::optional<ApplyTime> batch_time_;
   std::function<void()> on_verification_;

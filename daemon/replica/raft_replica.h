@@ -99,6 +99,8 @@ class RaftReplica final : public Replica, public raft::StateMachinePort {
   void on_feature_wanted(std::function<void(std::uint64_t level)> listener) {
     proposer_.on_feature_wanted(std::move(listener));
   }
+  /// See Applier::before_changes(). Before start().
+  void before_changes(Applier::Announce announce) { applier_.before_changes(std::move(announce)); }
   /// See Applier::on_verification(). Before start().
   void on_verification(std::function<void()> listener) {
     applier_.on_verification(std::move(listener));

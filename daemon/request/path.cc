@@ -47,6 +47,8 @@ api::Admitted admit(AccessContext& context, const Requester& requester, api::Cal
 
 Flow flow_of(AccessContext& context, const Requester& requester, ClientConnection* connection,
              bool is_vital) {
+  // A token that was deleted before this request arrived must not be in the cache any more.
+  Guard::open(context.hub).catch_up();
   const std::string identity = identify(context, requester);
   const std::string_view name =
       names_a_client(identity) ? identity : name_without_identity(requester, connection == nullptr);

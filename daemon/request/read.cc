@@ -118,6 +118,7 @@ Evaluation evaluate_as(AccessContext& context, const Requester& requester,
 
 CacheLookup look_up_response(AccessContext& context, const Requester& requester,
                              std::string identity) {
+  Guard::open(context.hub).catch_up();
   CacheLookup lookup;
   RegistryView view;
   if (context.settings->acl.enabled) {

@@ -42,12 +42,23 @@ Result<void> NodeCertificates::reload(const NodeTlsOptions& options) {
   }
   CONCLAVE_TRY_ASSIGN(auto listener, ListenerTls::open(incoming));
   const bool is_tighter = options.verify_outgoing && !options_.verify_outgoing;
-  options_ = options;
+  {
+    const std::lock_guard lock(options_mutex_);
+    options_ = options;
+  }
   listener_ = std::move(listener);
   caller_ = std::make_unique<TlsContext>(std::move(outgoing));
   if (!is_tighter) return {};
   for (const auto& callback : tightened_) callback();
   return {};
+}
+
+bool NodeCertificates::is_revoked(const std::optional<CertifiedNode>& peer,
+                                  bool has_shown_certificate) const {
+  const std::lock_guard lock(options_mutex_);
+  if (peer) return conclave::is_revoked(*peer, options_.tls.revoked);
+  // A connection from before certificates were demanded may be that of any node.
+  return !options_.tls.revoked.empty() && options_.verify_incoming && !has_shown_certificate;
 }
 
 bool NodeCertificates::calls_with_tls() const {

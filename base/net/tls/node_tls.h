@@ -6,12 +6,15 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/core/result.h"
 #include "base/net/options.h"
+#include "base/net/tls/certified_node.h"
 #include "base/net/tls/listener_tls.h"
 #include "base/net/tls/tls_context.h"
 #include "base/net/tls/tls_keyring.h"
@@ -40,6 +43,8 @@ class NodeCertificates {
   bool calls_with_tls() const;
   /// True if this node has a certificate for incoming connections.
   bool has_certificate() const { return listener_->validity().has_value(); }
+  /// Whether an open connection with that peer must end. Any thread.
+  bool is_revoked(const std::optional<CertifiedNode>& peer, bool has_shown_certificate) const;
 
   const ListenerTls& listener() const { return *listener_; }
   TlsContext& caller() { return *caller_; }
@@ -48,6 +53,7 @@ class NodeCertificates {
   NodeCertificates() = default;
 
   bool is_unauthenticated_ = false;
+  mutable std::mutex options_mutex_;  ///< For writing, and for reading on another thread.
   NodeTlsOptions options_;
   std::shared_ptr<ListenerTls> listener_;
   std::unique_ptr<TlsContext> caller_;

@@ -153,7 +153,7 @@ struct AgentConfig {
   TextMap tagged_addresses;
 
   std::int64_t raft_multiplier = 2;
-  std::int64_t front_threads = 0;
+  std::int64_t front_threads = -1;  ///< -1 = derived from the cores and the memory.
 
   std::int64_t http_max_conns_per_client = 200;
   std::int64_t http_max_blocking_conns_per_client = 4096;

@@ -216,7 +216,6 @@ Result<void> AgentProcess::build() {
 }
 
 Result<void> AgentProcess::begin() {
-  CONCLAVE_TRY_ASSIGN(auto sockets, listeners_->leave_to_loops(role_->fronts()));
   CONCLAVE_TRY(role_->start());
   announce();
   tell_places(*listeners_);
@@ -226,9 +225,9 @@ Result<void> AgentProcess::begin() {
     log_warn("agent", "enable_syslog is set, but no syslog daemon listens at /dev/log yet");
   }
   wait_for_signal();
-  main_.post([this, sockets = std::move(sockets)] {
+  main_.post([this] {
     jobs_.add(node_metrics_job(config_, metrics_, [this] { return role_->cluster_id(); }));
-    role_->serve(sockets);
+    role_->serve(listeners_->take_all());
     agent_->start();
     add_metric_jobs();
     if (const Nanos limit = watchdog_limit(); limit > Nanos{})
@@ -412,9 +411,7 @@ void AgentProcess::apply_reloaded(const AgentConfig& config) {
 /// After the certificate is there.
 void AgentProcess::serve_late_https() {
   if (!late_https_ || ending_ || std::exchange(is_late_https_served_, true)) return;
-  auto sockets = late_https_->leave_to_loops(role_->fronts());
-  if (!sockets) return log_error("agent", "HTTPS is unavailable: {}", sockets.error().message);
-  role_->add(std::move(*sockets));
+  role_->add(late_https_->take_all());
   tell_places(*late_https_);
 }
 

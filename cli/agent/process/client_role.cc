@@ -36,10 +36,9 @@ class ClientRole final : public Role {
   api::Upstream& upstream() override { return client_.link(); }
   void connect(AgentPart& agent) override;
   Result<void> start() override { return client_.start(); }
-  std::size_t fronts() const override { return 1; }
   std::vector<Loop*> loops() override { return dns_.loops(); }
-  void serve(std::vector<std::vector<HttpSocket>> sockets) override;
-  void add(std::vector<std::vector<HttpSocket>> sockets) override;
+  void serve(std::vector<HttpSocket> sockets) override;
+  void add(std::vector<HttpSocket> sockets) override;
   void reconfigure(const AgentConfig& config) override;
   Task<void> stop_fronts(Nanos grace) override;
   void stop() override {
@@ -109,13 +108,13 @@ void ClientRole::connect(AgentPart& agent) {
   client_.link().on_reached([at = &agent] { at->sync_soon(); });
 }
 
-void ClientRole::serve(std::vector<std::vector<HttpSocket>> sockets) {
+void ClientRole::serve(std::vector<HttpSocket> sockets) {
   add(std::move(sockets));
   dns_.start();
 }
 
-void ClientRole::add(std::vector<std::vector<HttpSocket>> sockets) {
-  for (HttpSocket& socket : sockets.front()) {
+void ClientRole::add(std::vector<HttpSocket> sockets) {
+  for (HttpSocket& socket : sockets) {
     server_.serve(socket.descriptor, std::move(socket.tls));
   }
 }

@@ -1,6 +1,5 @@
 #include "cli/agent/process/listeners.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <grp.h>
 #include <pwd.h>
@@ -150,19 +149,6 @@ Listeners::~Listeners() {
   for (const std::string& file : files_) ::unlink(file.c_str());
 }
 
-Result<std::vector<HttpSocket>> Listeners::duplicate() const {
-  std::vector<HttpSocket> copies;
-  for (const Socket& socket : sockets_) {
-    const int copy = ::fcntl(socket.descriptor.get(), F_DUPFD_CLOEXEC, 0);
-    if (copy < 0) {
-      for (const HttpSocket& open : copies) ::close(open.descriptor);
-      return fail_errno("duplicate", "a listening socket", errno);
-    }
-    copies.push_back({copy, socket.tls, socket.protocol});
-  }
-  return copies;
-}
-
 std::vector<HttpSocket> Listeners::take(Protocol protocol) {
   std::vector<HttpSocket> taken;
   for (Socket& socket : sockets_) {
@@ -173,14 +159,11 @@ std::vector<HttpSocket> Listeners::take(Protocol protocol) {
   return taken;
 }
 
-Result<std::vector<std::vector<HttpSocket>>> Listeners::leave_to_loops(std::size_t loops) {
-  std::vector<std::vector<HttpSocket>> all;
-  while (all.size() < loops) {
-    CONCLAVE_TRY_ASSIGN(auto copies, duplicate());
-    all.push_back(std::move(copies));
-  }
-  sockets_.clear();
-  return all;
+std::vector<HttpSocket> Listeners::take_all() {
+  std::vector<HttpSocket> taken;
+  for (Socket& socket : std::exchange(sockets_, {}))
+    taken.push_back({socket.descriptor.release(), socket.tls, socket.protocol});
+  return taken;
 }
 
 void tell_places(const Listeners& listeners) {

@@ -38,9 +38,7 @@ class Listeners {
 
   /// Hands over the sockets of one protocol. The caller closes them.
   std::vector<HttpSocket> take(Protocol protocol);
-  /// The descriptors for each of so many loops, which all accept from the same sockets. They close
-  /// when the loops close theirs.
-  Result<std::vector<std::vector<HttpSocket>>> leave_to_loops(std::size_t loops);
+  std::vector<HttpSocket> take_all();
   const std::vector<ListeningPlace>& places() const { return places_; }
 
  private:
@@ -51,7 +49,6 @@ class Listeners {
   };
 
   Listeners() = default;
-  Result<std::vector<HttpSocket>> duplicate() const;
   Result<void> open(const AgentConfig& config, const std::vector<std::string>& addresses,
                     std::int64_t port, const std::shared_ptr<const ListenerTls>& tls,
                     Protocol protocol = Protocol::http);

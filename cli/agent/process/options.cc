@@ -111,14 +111,21 @@ daemon::ServerSettings server_settings(const AgentConfig& config) {
   return settings;
 }
 
+std::int64_t default_front_threads(std::int64_t cores, std::int64_t memory_bytes) {
+  constexpr std::int64_t threads_max = 16;
+  constexpr std::int64_t bytes_per_thread = 512 << 20;  // Its caches may take a fifth of that.
+  if (cores <= 2) return 0;
+  return std::min(
+      {cores - 1, std::max<std::int64_t>(memory_bytes / bytes_per_thread, 1), threads_max});
+}
+
 daemon::StoreOptions store_options(const AgentConfig& config, const Identity& identity) {
   daemon::StoreOptions options;
   options.directory = identity.data_dir + "/state";
   options.sync_full = config.storage_sync_full;
-  // Without front threads all readers are on main, so a page that several batches change needs to
-  // be written only once. Servers differ in how many bytes they wait for, so that they do not all
-  // pause at the same moments.
-  if (config.front_threads == 0 && !config.storage_sync_full) {
+  // A page that several batches change needs to be written only once. Servers differ in how many
+  // bytes they wait for, so that they do not all pause at the same moments.
+  if (!config.storage_sync_full) {
     options.shared_commit_bytes = (3 << 20) + hash64(identity.node_id) % (2 << 20);
     options.buffer_rewrites_of(
         {static_cast<char>(daemon::Table::kv), static_cast<char>(daemon::Table::etcd_keys),

@@ -49,6 +49,9 @@ daemon::ServerSettings server_settings(const AgentConfig& config);
 /// The address of a listener that other hosts can most likely reach. Requires: there is one.
 std::string advertised_among(const std::vector<std::string>& addresses, const Identity& identity);
 api::etcd::Options etcd_options(const AgentConfig& config, const Identity& identity);
+/// One core is left to the main thread. With two cores, waking another thread costs more than it
+/// gains.
+std::int64_t default_front_threads(std::int64_t cores, std::int64_t memory_bytes);
 daemon::StoreOptions store_options(const AgentConfig& config, const Identity& identity);
 daemon::LargeReadOptions large_read_options(const AgentConfig& config, const Identity& identity);
 /// Autopilot promotes learners, because it knows how long they have been healthy.

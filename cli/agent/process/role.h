@@ -40,14 +40,12 @@ class Role {
   virtual void connect(AgentPart& agent) = 0;
   /// Opens the port for other nodes and starts. Errors are shown to the user.
   virtual Result<void> start() = 0;
-  /// How many loops accept HTTP connections.
-  virtual std::size_t fronts() const = 0;
   /// The loops besides main, for the watchdog.
   virtual std::vector<Loop*> loops() { return {}; }
-  /// Starts serving HTTP on the sockets of each front.
-  virtual void serve(std::vector<std::vector<HttpSocket>> sockets) = 0;
+  /// Starts serving clients on these sockets.
+  virtual void serve(std::vector<HttpSocket> sockets) = 0;
   /// Serves these, too, after serve(). Main thread.
-  virtual void add(std::vector<std::vector<HttpSocket>> sockets) = 0;
+  virtual void add(std::vector<HttpSocket> sockets) = 0;
   /// Applies a new configuration. Any loop.
   virtual void reconfigure(const AgentConfig& config) = 0;
   /// Transfers leadership if this server leads, then stops HTTP and DNS. Returns when all requests

@@ -54,6 +54,7 @@ class Watches : public ClientLanes<Watches, PendingUpdates> {
   std::uint64_t acl_changes = 0;
   std::uint64_t epoch = 0;  ///< Incremented by end_waits().
   std::function<void()> publish_callback = [] {};
+  std::function<void()> catch_up = [] {};
 
  private:
   /// Schedules the query for evaluation, in a turn of any of its clients or of that one.
@@ -142,6 +143,7 @@ bool Watches::take_dirty(SharedQuery& query) {
 
 void Watches::serve(WatchLane& lane, TimeSlice& slice) {
   auto& [receivers, dirty] = lane.pending;
+  catch_up();
   std::optional<ReadSnapshot> snapshot;
   do {
     if (!receivers.empty()) {
@@ -372,6 +374,12 @@ WatchHub::WatchHub(Loop& loop, Reader& reader, LargeReads& large, Metrics& metri
 WatchHub::~WatchHub() = default;
 
 void WatchHub::publish(const ChangeSet& changes) { watches_->publish(changes); }
+
+void WatchHub::catch_up() { watches_->catch_up(); }
+
+void WatchHub::on_catch_up(std::function<void()> publish_pending) {
+  watches_->catch_up = std::move(publish_pending);
+}
 
 void WatchHub::end_waits() { watches_->end_waits(); }
 

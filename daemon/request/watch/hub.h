@@ -61,6 +61,13 @@ class WatchHub {
   /// of wake-ups does not stall the loop.
   void publish(const ChangeSet& changes);
 
+  /// On a front thread, changes are published a moment after snapshots show them. This publishes
+  /// those that are pending, so that caches are current. Never call it between opening a snapshot
+  /// and subscribing.
+  void catch_up();
+  /// Sets what catch_up() does. By default it does nothing.
+  void on_catch_up(std::function<void()> publish_pending);
+
   /// Notifies all current subscribers as if their deadlines had passed. Used when ACL settings
   /// change or the server loses the leader. A caller that wants to keep waiting subscribes again.
   void end_waits();

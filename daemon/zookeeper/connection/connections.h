@@ -1,8 +1,8 @@
 #pragma once
 
 /// ZooKeeper's protocol on one server, without I/O: bytes in, bytes out (connection.h), and a Host
-/// for the rest. It runs on the thread that applies commands, and is given each batch's effects
-/// before anything can read the changed state. A connection takes no request while it has events in
+/// for the rest. It runs on one thread, and is given each batch's effects before the host lets it
+/// read the changed state. A connection takes no request while it has events in
 /// its backlog, so an event comes before any reply that shows its change.
 /// docs/internals/zookeeper.md has the design.
 
@@ -29,7 +29,7 @@ namespace conclave::daemon::zookeeper {
 
 /// How often Connections::tick() must be called.
 inline constexpr Nanos connection_tick = std::chrono::milliseconds(50);
-/// How long the connections are served before Raft, which shares their thread, gets it back.
+/// How long the connections are served before the other work of their thread gets a turn.
 inline constexpr Nanos run_time_max = std::chrono::milliseconds(2);
 
 /// Since the start of the process.

@@ -42,7 +42,7 @@ auto ClientSocket::resuming(void (ClientSocket::*step)()) {
 void ClientSocket::start() {
   ::setsockopt(transport_.descriptor(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kernel_unsent_bytes_max,
                sizeof kernel_unsent_bytes_max);
-  counted_ = std::make_shared<ClientConnection>(port_.main_.executor(), address(),
+  counted_ = std::make_shared<ClientConnection>(port_.loop_.executor(), address(),
                                                 [weak = weak_from_this()] {
                                                   if (const auto self = weak.lock()) self->close();
                                                 });
@@ -89,7 +89,7 @@ void ClientSocket::read_first_bytes(std::string_view bytes) {
     first_bytes_ = std::string();
     port_.host_.count_request(client);
     client.flow.is_vital = is_health_check(word);
-    response_ = std::make_unique<WordResponse>(WordResponse{std::move(client), std::move(word)});
+    response_ = std::make_shared<WordResponse>(WordResponse{std::move(client), std::move(word)});
     return respond_to_word();
   }
   connection_ = port_.connections_.accept(std::move(client), [weak = weak_from_this()] {
@@ -104,9 +104,13 @@ void ClientSocket::respond_to_word() {
   const auto respond = [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (!self || self->is_closed_) return;
-    self->sending_ = continue_response(self->port_, *self->response_);
-    self->sent_ = 0;
-    self->write();
+    continue_response(self->port_, self->response_, [weak](std::string part) {
+      const auto socket = weak.lock();
+      if (!socket || socket->is_closed_) return;
+      socket->sending_ = std::move(part);
+      socket->sent_ = 0;
+      socket->write();
+    });
   };
   if (!response_->has_begun && port_.host_.try_turn(response_->client)) return respond();
   port_.host_.await_turn(response_->client, respond);
@@ -173,9 +177,9 @@ void ClientSocket::close() {
   transport_.close();
   count_holdings({});
   counted_->detach();
-  if (response_ != nullptr) response_->listed_until = nullptr;
   place_.leave();
-  port_.sockets_.erase(shared_from_this());
+  const auto self = shared_from_this();
+  port_.sockets_.erase(this);
 }
 
 }  // namespace conclave::daemon::zookeeper

@@ -2,7 +2,7 @@
 
 /// One socket of the ZooKeeper port. It does the TLS handshake, tells a four-letter word from a
 /// client's first frame, and moves bytes to and from its Connection. It counts the traffic, memory
-/// and watches in the client's account. Main thread.
+/// and watches in the client's account. Loop thread only.
 
 #include <cstddef>
 #include <cstdint>
@@ -57,7 +57,7 @@ class ClientSocket : public std::enable_shared_from_this<ClientSocket> {
   const Nanos accepted_at_;
   std::string first_bytes_;
   std::shared_ptr<Connection> connection_;
-  std::unique_ptr<WordResponse> response_;
+  std::shared_ptr<WordResponse> response_;
   std::shared_ptr<ClientConnection> counted_;  ///< nullptr before start().
   std::shared_ptr<ClientAccount> watching_;    ///< The account that counts `watches_`.
   std::int64_t watches_ = 0;

@@ -1,5 +1,7 @@
 #include "daemon/zookeeper/server/port.h"
 
+#include <sys/socket.h>
+
 #include <chrono>
 #include <utility>
 
@@ -7,6 +9,8 @@
 #include "base/net/address.h"
 #include "base/run/log.h"
 #include "base/run/sleep.h"
+#include "daemon/state/state_machine.h"
+#include "daemon/zookeeper/server/port_group.h"
 
 namespace conclave::daemon::zookeeper {
 namespace {
@@ -19,7 +23,7 @@ constexpr unsigned ticks_per_sweep = 4;
 constexpr Nanos drain_check_period = std::chrono::milliseconds(5);
 
 struct GaugeSources {
-  const TreeSummary& summary;
+  const TreeSummary& summary;  ///< Empty on all loops but one, because the gauges are summed.
   const Connections& connections;
 };
 
@@ -53,14 +57,18 @@ Counter& request_counter(Metrics& metrics, const char* kind) {
 
 }  // namespace
 
-Port::Port(AccessContext& context, LeaderTimers& timers, LargeReads& large_reads,
-           PortSetting setting)
-    : main_(context.loop),
-      setting_(std::move(setting)),
+Port::Port(PortGroup& group, AccessContext& context)
+    : group_(group),
+      loop_(context.loop),
+      changes_(group.parts().changes, loop_,
+               [this](const ChangeSet& changes) { connections_.publish(changes); }),
       host_(
-          context, timers, large_reads, [this] { connections_.run(); },
+          context, group.parts().timers, group.parts().large_reads,
+          &loop_ == &group.parts().main ? ServerHost::PublishUntil()
+                                        : std::bind_front(&Port::publish_until, this),
+          [this] { connections_.run(); },
           [this](const Client& client, std::string_view why) { warn(client.address, why); }),
-      connections_(host_, setting_.options, context.settings->node_name),
+      connections_(host_, group.setting().options, context.settings->node_name),
       started_at_(host_.now()),
       readiness_(std::make_shared<api::Readiness>(context.loop.executor())),
       receive_buffer_(receive_buffer_bytes),
@@ -74,9 +82,21 @@ Port::Port(AccessContext& context, LeaderTimers& timers, LargeReads& large_reads
 
 Port::~Port() = default;
 
+void Port::publish_until(const ReadSnapshot& state) {
+  changes_.catch_up_with(state.applied().index);
+  const std::uint64_t revision = stored_revision(state.rows());
+  if (revision <= connections_.zxid()) return;
+  // Only a state that has replaced another becomes visible before its changes are relayed.
+  ChangeSet replaced;
+  replaced.revision = revision;
+  replaced.topics.push_back({TopicKind::restore, ""});
+  connections_.publish(replaced);
+}
+
+void Port::start() { loop_.spawn("ZooKeeper connections", tick_connections()); }
+
 void Port::serve(int descriptor, std::shared_ptr<const ListenerTls> tls) {
-  if (!acceptor_.is_serving()) main_.spawn("ZooKeeper connections", tick_connections());
-  acceptor_.serve(descriptor, std::bind_front(&Port::admit, this, std::move(tls)));
+  acceptor_.serve(descriptor, std::bind_front(&Port::pass_on, this, std::move(tls)));
 }
 
 void Port::reconfigure() {
@@ -84,15 +104,25 @@ void Port::reconfigure() {
   connections_.forget_permissions();
 }
 
+void Port::pass_on(const std::shared_ptr<const ListenerTls>& tls, Descriptor accepted,
+                   const sockaddr_storage& peer) {
+  Port* const owner = &group_.port_of(address_text(peer));
+  if (owner == this) return admit(tls, std::move(accepted), peer);
+  owner->loop_.post([owner, tls, peer, handed = std::make_shared<Descriptor>(std::move(accepted))] {
+    owner->admit(tls, std::move(*handed), peer);
+  });
+}
+
 void Port::admit(const std::shared_ptr<const ListenerTls>& tls, Descriptor accepted,
                  const sockaddr_storage& peer) {
+  if (is_stopping_) return;
   const auto socket = std::make_shared<ClientSocket>(*this, accepted.release(), address_text(peer),
                                                      port_of(peer), tls.get());
   if (!socket->is_within_limit()) {
     return host_.note_drop(Client::at(socket->address()), Drop::limit,
                            "its address has reached zookeeper.max_conns_per_client");
   }
-  sockets_.insert(socket);
+  sockets_.emplace(socket.get(), socket);
   socket->start();
 }
 
@@ -108,13 +138,13 @@ Task<void> Port::tick_connections() {
       });
       update_metrics();
     }
-    co_await sleep_for(main_, connection_tick);
+    co_await sleep_for(loop_, connection_tick);
   }
 }
 
 void Port::close_sockets(FunctionRef<bool(const ClientSocket&)> is_due) {
   for (auto at = sockets_.begin(); at != sockets_.end();) {
-    if (ClientSocket& socket = **at++; is_due(socket)) socket.shared_from_this()->close();
+    if (ClientSocket& socket = *(at++)->second; is_due(socket)) socket.shared_from_this()->close();
   }
 }
 
@@ -123,17 +153,19 @@ void Port::update_metrics() {
   reads_.add(traffic.reads - reads_.value());
   writes_.add(traffic.writes - writes_.value());
   events_.add(traffic.events - events_.value());
-  const TreeSummary summary = host_.summary();
+  const bool is_first = group_.ports().front().get() == this;
+  const TreeSummary summary = is_first ? host_.summary() : TreeSummary();
   for (std::size_t i = 0; i < gauges_.size(); ++i)
     gauges_[i]->set(static_cast<double>(port_gauges[i].read({summary, connections_})));
 }
 
 Task<void> Port::stop(Nanos grace) {
+  is_stopping_ = true;
   acceptor_.stop();
   close_sockets([](const ClientSocket& socket) { return socket.connection() == nullptr; });
   connections_.drain();
   for (const Nanos until = host_.now() + grace; !sockets_.empty() && host_.now() < until;)
-    co_await sleep_for(main_, drain_check_period);
+    co_await sleep_for(loop_, drain_check_period);
   close_sockets([](const ClientSocket&) { return true; });
   CONCLAVE_ASSERT(sockets_.empty());
   is_stopped_ = true;

@@ -9,6 +9,7 @@
 #include "api/model/record.h"
 #include "base/run/run_on.h"
 #include "base/run/run_together.h"
+#include "daemon/zookeeper/server/port_group.h"
 #include "daemon/zookeeper/service/browsing.h"
 
 namespace conclave::daemon::zookeeper {
@@ -21,6 +22,44 @@ constexpr std::pair<WatchKind, const char*> watch_names[] = {{data_watch, "data"
                                                              {persistent_watch, "persistent"},
                                                              {recursive_watch, "recursive"}};
 
+Task<WatchesReport> watches_at(const Connections* own, std::string server, WatchQuery query) {
+  WatchesReport report;
+  const Connection* const only = own->of_session(query.session);
+  if (query.session != 0 && only == nullptr) co_return report;
+  std::size_t bytes = 0;
+  own->watches().visit(
+      only == nullptr ? 0 : only->id(), query.prefix,
+      [&](std::string_view path, std::uint64_t watcher, std::uint8_t kinds) {
+        if (!own->all().contains(watcher)) return true;  // It has closed, or is a stand-in.
+        report.more = report.watches.size() >= query.limit || bytes >= reported_bytes_max;
+        if (report.more) return false;
+        bytes += path.size();
+        WatchReport& watch = report.watches.emplace_back(WatchReport{
+            std::string(path), session_text(own->all().at(watcher)->session()), server});
+        for (const auto& [kind, name] : watch_names) {
+          if ((kinds & kind) != 0) watch.kinds.emplace_back(name);
+        }
+        return true;
+      });
+  co_return report;
+}
+
+WatchesReport merged(std::vector<WatchesReport> parts, std::uint64_t limit) {
+  WatchesReport all;
+  for (WatchesReport& part : parts) {
+    std::ranges::move(part.watches, std::back_inserter(all.watches));
+    std::ranges::move(part.unreachable, std::back_inserter(all.unreachable));
+    all.more = all.more || part.more;
+  }
+  std::ranges::sort(all.watches, {},
+                    [](const WatchReport& one) { return std::tie(one.path, one.session); });
+  if (all.watches.size() > limit) {
+    all.watches.resize(limit);
+    all.more = true;
+  }
+  return all;
+}
+
 }  // namespace
 
 WatchReports::WatchReports(Loop& main, api::Rpc& rpc, api::RpcHandlers& handlers,
@@ -30,36 +69,22 @@ WatchReports::WatchReports(Loop& main, api::Rpc& rpc, api::RpcHandlers& handlers
                [this](const api::RpcPeer&, std::string body) { return answer(std::move(body)); });
 }
 
-WatchesReport WatchReports::own_watches(const WatchQuery& query) const {
-  WatchesReport report;
-  if (own_ == nullptr) return report;
-  const Connection* const only = own_->of_session(query.session);
-  if (query.session != 0 && only == nullptr) return report;
-  std::size_t bytes = 0;
-  own_->watches().visit(
-      only == nullptr ? 0 : only->id(), query.prefix,
-      [&](std::string_view path, std::uint64_t watcher, std::uint8_t kinds) {
-        if (!own_->all().contains(watcher)) return true;  // It has closed, or is a stand-in.
-        report.more = report.watches.size() >= query.limit || bytes >= reported_bytes_max;
-        if (report.more) return false;
-        bytes += path.size();
-        WatchReport& watch = report.watches.emplace_back(WatchReport{
-            std::string(path), session_text(own_->all().at(watcher)->session()), own_name_});
-        for (const auto& [kind, name] : watch_names) {
-          if ((kinds & kind) != 0) watch.kinds.emplace_back(name);
-        }
-        return true;
-      });
-  return report;
+Task<WatchesReport> WatchReports::own_watches(WatchQuery query) const {
+  if (own_ == nullptr) co_return WatchesReport();
+  std::vector<WatchesReport> parts;
+  for (const auto& port : own_->ports())
+    parts.push_back(
+        co_await run_on(port->loop(), watches_at(&port->connections(), own_name_, query)));
+  co_return merged(std::move(parts), query.limit);
 }
 
 Task<Result<std::string>> WatchReports::answer(std::string body) const {
   CONCLAVE_CO_TRY_ASSIGN(const auto query, api::decode_record<WatchQuery>(body));
-  co_return api::encode_record(own_watches(query));
+  co_return api::encode_record(co_await own_watches(query));
 }
 
 Task<WatchesReport> WatchReports::ask(Server server, WatchQuery query) {
-  if (server.name == own_name_) co_return own_watches(query);
+  if (server.name == own_name_) co_return co_await own_watches(query);
   const auto reply = co_await rpc_.call(server.address, api::RpcMethod::zookeeper_watches,
                                         api::encode_record(query), report_timeout);
   const WatchesReport missing{.unreachable = {server.name}};
@@ -74,19 +99,7 @@ Task<WatchesReport> WatchReports::collect_on_main(std::vector<Server> servers, W
   std::vector<Task<WatchesReport>> questions;
   for (Server& server : servers) questions.push_back(ask(std::move(server), query));
   std::vector<WatchesReport> parts = co_await run_together(&main_, "watches", std::move(questions));
-  WatchesReport all;
-  for (WatchesReport& part : parts) {
-    std::ranges::move(part.watches, std::back_inserter(all.watches));
-    std::ranges::move(part.unreachable, std::back_inserter(all.unreachable));
-    all.more = all.more || part.more;
-  }
-  std::ranges::sort(all.watches, {},
-                    [](const WatchReport& one) { return std::tie(one.path, one.session); });
-  if (all.watches.size() > query.limit) {
-    all.watches.resize(query.limit);
-    all.more = true;
-  }
-  co_return all;
+  co_return merged(std::move(parts), query.limit);
 }
 
 }  // namespace conclave::daemon::zookeeper

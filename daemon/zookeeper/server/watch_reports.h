@@ -9,9 +9,12 @@
 #include "api/model/field.h"
 #include "api/rpc/rpc.h"
 #include "api/zookeeper/reports.h"
-#include "daemon/zookeeper/connection/connections.h"
 
 namespace conclave::daemon::zookeeper {
+
+using api::zookeeper::WatchesReport;
+
+class PortGroup;
 
 /// The body of RpcMethod::zookeeper_watches. The answer is a WatchesReport.
 struct WatchQuery {
@@ -36,20 +39,20 @@ class WatchReports {
   /// All references outlive this object.
   WatchReports(Loop& main, api::Rpc& rpc, api::RpcHandlers& handlers, std::string own_name);
   /// Call it before the server starts, if it has a ZooKeeper port.
-  void attach(const Connections& own) { own_ = &own; }
+  void attach(const PortGroup& own) { own_ = &own; }
 
   /// Any loop. The caller has checked the requester's permission.
   Task<WatchesReport> collect(std::vector<Server> servers, WatchQuery query);
 
  private:
-  WatchesReport own_watches(const WatchQuery& query) const;
+  Task<WatchesReport> own_watches(WatchQuery query) const;
   Task<Result<std::string>> answer(std::string body) const;
   Task<WatchesReport> ask(Server server, WatchQuery query);
   Task<WatchesReport> collect_on_main(std::vector<Server> servers, WatchQuery query);
 
   Loop& main_;
   api::Rpc& rpc_;
-  const Connections* own_ = nullptr;
+  const PortGroup* own_ = nullptr;
   const std::string own_name_;
 };
 

@@ -5,6 +5,7 @@
 
 #include "api/audit/entry.h"
 #include "api/model/acl.h"
+#include "base/core/assert.h"
 #include "base/run/random.h"
 #include "base/run/sharing/memory_budget.h"
 #include "base/run/sharing/scheduler.h"
@@ -34,7 +35,7 @@ std::string_view denial_of(Code code) {
 
 class RequestAudit final : public Audit {
  public:
-  RequestAudit(Loop& main, api::AuditScope scope) : main_(main), scope_(std::move(scope)) {}
+  RequestAudit(Loop& loop, api::AuditScope scope) : loop_(loop), scope_(std::move(scope)) {}
   ~RequestAudit() override { scope_.finish_now({.status = "unknown"}); }
 
   void finish(Code code, std::uint64_t zxid, std::function<void()> logged) override {
@@ -45,7 +46,7 @@ class RequestAudit final : public Audit {
                             .is_denied = !denial.empty(),
                             .message = std::string(denial)};
     if (!api::needs_audit_line(*scope.entry(), result)) return logged();
-    main_.spawn("ZooKeeper audit", write(std::move(scope), std::move(result), std::move(logged)));
+    loop_.spawn("ZooKeeper audit", write(std::move(scope), std::move(result), std::move(logged)));
   }
 
  private:
@@ -55,7 +56,7 @@ class RequestAudit final : public Audit {
     logged();
   }
 
-  Loop& main_;
+  Loop& loop_;
   api::AuditScope scope_;
 };
 
@@ -80,10 +81,11 @@ Task<void> await_renewal(LeaderTimers* timers, std::uint64_t session, Host::Done
 }  // namespace
 
 ServerHost::ServerHost(AccessContext& context, LeaderTimers& timers, LargeReads& large_reads,
-                       std::function<void()> run, Warn warn)
+                       PublishUntil publish_until, std::function<void()> run, Warn warn)
     : context_(context),
       timers_(timers),
       large_reads_(large_reads),
+      publish_until_(std::move(publish_until)),
       run_(std::move(run)),
       warn_(std::move(warn)),
       write_time_(context.metrics.histogram("conclave.zookeeper.write_time",
@@ -95,7 +97,18 @@ ServerHost::ServerHost(AccessContext& context, LeaderTimers& timers, LargeReads&
   }
 }
 
+std::optional<ReadSnapshot> ServerHost::at_published_state(FunctionRef<void()> work) {
+  if (publish_until_) {
+    CONCLAVE_ASSERT_WHY(!published_, "work of the connections never nests");
+    published_ = whole_state(context_);
+    publish_until_(*published_);
+  }
+  work();
+  return std::exchange(published_, std::nullopt);
+}
+
 void ServerHost::read(FunctionRef<void(const ReadRows&)> look) {
+  if (published_) return look(published_->rows());
   look(whole_state(context_).rows());
 }
 
@@ -111,7 +124,7 @@ bool ServerHost::is_stalled() const { return daemon::is_stalled(context_.replica
 std::string ServerHost::random_bytes(std::size_t size) { return conclave::random_bytes(size); }
 
 void ServerHost::run_soon() {
-  boost::asio::post(context_.loop.executor(), [this] { run_(); });
+  boost::asio::post(context_.loop.executor(), [this] { at_published_state(run_); });
 }
 
 void ServerHost::propose(Requester requester, ZkChange change, Done<Outcome> done) {
@@ -120,8 +133,13 @@ void ServerHost::propose(Requester requester, ZkChange change, Done<Outcome> don
 }
 
 void ServerHost::catch_up(Requester requester, Done<void> done) {
+  auto published = [this, done = std::move(done)](const Result<void>& result) {
+    // The client may have seen, on another loop, all that a snapshot shows.
+    if (publish_until_ && !published_) at_published_state([] {});
+    done(result);
+  };
   context_.loop.spawn("ZooKeeper sync",
-                      await_leader_state(&context_, std::move(requester), std::move(done)));
+                      await_leader_state(&context_, std::move(requester), std::move(published)));
 }
 
 void ServerHost::renew(std::uint64_t session, Done<bool> done) {
@@ -196,7 +214,8 @@ void ServerHost::charge(Flow flow) {
 bool ServerHost::try_turn(const Client& client) { return daemon::try_turn(context_, client); }
 
 void ServerHost::await_turn(const Client& client, std::function<void()> work) {
-  context_.scheduler.enqueue(client.flow, std::move(work));
+  context_.scheduler.enqueue(client.flow,
+                             [this, work = std::move(work)] { at_published_state(work); });
 }
 
 MemoryDemands ServerHost::memory_of(const Client& client) const {
@@ -216,10 +235,11 @@ std::size_t ServerHost::list_bytes_max() const {
 void ServerHost::read_large(const Client& client, LargeRead large) {
   large_reads_.submit(
       {.home = context_.loop,
-       .open = [context = &context_,
-                begin = std::move(large.begin)]() -> std::optional<ReadSnapshot> {
-         if (!begin()) return std::nullopt;
-         return Guard::open(context->reader).open_lasting();
+       .open = [this, begin = std::move(large.begin)]() -> std::optional<ReadSnapshot> {
+         bool has_begun = false;
+         std::optional<ReadSnapshot> state = at_published_state([&] { has_begun = begin(); });
+         if (!has_begun) return std::nullopt;
+         return state ? std::move(*state) : Guard::open(context_.reader).open_lasting();
        },
        .evaluate =
            [evaluate = std::move(large.evaluate)](const ReadRows& rows, ListOutput&) {

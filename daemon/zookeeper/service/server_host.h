@@ -1,11 +1,12 @@
 #pragma once
 
 /// Connects ZooKeeper's connections (daemon/zookeeper/connection) to the request path
-/// (daemon/request/path.h) and to the leader's session timers. Main thread.
+/// (daemon/request/path.h) and to the leader's session timers. One for each loop.
 
 #include <array>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -26,11 +27,14 @@ class ServerHost final : public Host {
     Nanos min{};
     Nanos max{};
   };
+  /// Gives the connections all changes that the snapshot shows.
+  using PublishUntil = std::function<void(const ReadSnapshot& state)>;
   using Warn = std::function<void(const Client& client, std::string_view sentence)>;
 
-  /// `context` is the main loop's. `run` is what run_soon() asks for.
+  /// `publish_until` is nullptr on the main loop, where no snapshot is ever ahead of the
+  /// connections. `run` is what run_soon() asks for.
   ServerHost(AccessContext& context, LeaderTimers& timers, LargeReads& large_reads,
-             std::function<void()> run, Warn warn);
+             PublishUntil publish_until, std::function<void()> run, Warn warn);
 
   /// Call it after the context's settings have changed.
   void reconfigure() { grants_.forget(); }
@@ -65,9 +69,15 @@ class ServerHost final : public Host {
   void read_large(const Client& client, LargeRead large) override;
 
  private:
+  /// Publishes all changes up to the latest state, and lets `work` read exactly that state. Returns
+  /// it, except on the main loop.
+  std::optional<ReadSnapshot> at_published_state(FunctionRef<void()> work);
+
   AccessContext& context_;
   LeaderTimers& timers_;
   LargeReads& large_reads_;
+  const PublishUntil publish_until_;
+  std::optional<ReadSnapshot> published_;  ///< Only inside at_published_state().
   const std::function<void()> run_;
   const Warn warn_;
   GrantFinder grants_;

@@ -131,6 +131,18 @@ class Calls : public testing::Test {
     }
     return **answer;
   }
+  /// Runs `other`, too, until the server has answered.
+  RpcServer::Pending pending(Loop* other = nullptr) {
+    std::optional<RpcServer::Pending> found;
+    loop.spawn("pending", [](RpcServer* asked, decltype(found)* out) -> Task<void> {
+      *out = co_await asked->pending();
+    }(server.get(), &found));
+    EXPECT_TRUE(until([&] {
+      if (other != nullptr) other->run_ready();
+      return found.has_value();
+    }));
+    return found.value_or(RpcServer::Pending());
+  }
   bool until(const std::function<bool()>& done) { return run_until(loop, done); }
 
   RpcOptions options;

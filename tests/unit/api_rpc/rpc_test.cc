@@ -192,12 +192,44 @@ TEST_F(Calls, are_not_sent_once_the_caller_has_confirmed_a_stop) {
   start();
   EXPECT_EQ(call("x"), "x");
   server->refuse_calls();
-  EXPECT_TRUE(server->expects_calls());
-  ASSERT_TRUE(until([&] { return !server->expects_calls(); }));
+  EXPECT_TRUE(pending().calls);
+  ASSERT_TRUE(until([&] { return !pending().calls; }));
   const auto late = begin("y");
   server->stop();
   ASSERT_TRUE(until([&] { return late->has_value(); }));
   EXPECT_EQ((*late)->error().code, ErrorCode::io);
+}
+
+TEST_F(Calls, of_an_agent_are_read_on_a_branch_and_relayed_to_the_main_loop) {
+  client_self.is_server = false;
+  start();
+  Loop front("front");
+  RpcServer branch(front, *server, metrics);
+  branch.add_lasting(RpcMethod::http, [](const RpcPeer&, std::string body, const auto&) {
+    return [](std::string asked) -> Task<Result<RpcReply>> {
+      co_return RpcReply("branch: " + asked);
+    }(std::move(body));
+  });
+  const auto on_both = [&](const std::function<bool()>& done) {
+    return until([&] {
+      front.run_ready();
+      return done();
+    });
+  };
+  const auto relayed = begin("slow", RpcMethod::introduce);
+  const auto own = begin("x", RpcMethod::http);
+  ASSERT_TRUE(on_both([&] { return own->has_value() && gate.waiting == 1; }));
+  EXPECT_EQ(**own, "branch: x");
+  EXPECT_EQ(server->open_connections(), 0U);
+  EXPECT_EQ(branch.open_connections(), 1U);
+
+  server->refuse_calls();
+  ASSERT_TRUE(on_both([&] { return !pending(&front).calls; }));
+  gate.open();
+  ASSERT_TRUE(on_both([&] { return relayed->has_value(); }));
+  EXPECT_EQ(**relayed, "slow");
+  server->stop();
+  EXPECT_TRUE(on_both([&] { return listener->open_connections() == 0; }));
 }
 
 TEST_F(Calls, leave_no_idle_connections) {

@@ -194,7 +194,7 @@ struct Server {
   InProcessUpstream upstream{front, router};
   std::unique_ptr<api::RpcServer> rpc;
   std::unique_ptr<Listener> listener;
-  std::size_t writes = 0;
+  std::atomic<std::size_t> writes = 0;
   std::string address;
   std::array<std::thread, 2> threads;
 };

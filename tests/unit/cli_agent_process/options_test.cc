@@ -40,6 +40,16 @@ TEST(Options, limits_go_where_they_are_obeyed) {
   EXPECT_EQ(store_options(config, identity).directory, "/data/state");
 }
 
+TEST(Options, front_threads_follow_the_cores_and_the_memory) {
+  constexpr std::int64_t gib = 1 << 30;
+  EXPECT_EQ(default_front_threads(1, 64 * gib), 0);
+  EXPECT_EQ(default_front_threads(2, 64 * gib), 0);
+  EXPECT_EQ(default_front_threads(4, 64 * gib), 3);
+  EXPECT_EQ(default_front_threads(128, 64 * gib), 16);
+  EXPECT_EQ(default_front_threads(128, gib), 2);
+  EXPECT_EQ(default_front_threads(4, gib / 4), 1);
+}
+
 TEST(Options, the_node_has_tagged_addresses_and_meta) {
   AgentConfig config = some_config();
   config.tagged_addresses = {{"wan", "1.2.3.4"}};

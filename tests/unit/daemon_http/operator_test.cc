@@ -189,7 +189,7 @@ class OperatorTest : public ServerTest {
   FakeRpc rpc_;
   FollowingReplica following_{replica_};
   LeaderForwarder forwarder_{context().loop, context().loop, following_, rpc_, Nanos{0}};
-  std::size_t writes_ = 0;
+  std::atomic<std::size_t> writes_ = 0;
   ServerContext context_{
       {context().loop, context().replica, context().reader, context().hub, context().clock,
        context().metrics, context().settings, Rng(1), context().renewals},

@@ -40,7 +40,9 @@ constexpr KeyRule http_keys[] = {
     {"limits.https_handshake_timeout", CONCLAVE_FIELD(https_handshake_timeout),
      "how long a client may take for the TLS handshake", Range{1ms}},
     {"performance.front_threads", CONCLAVE_FIELD(front_threads),
-     "Conclave only: number of additional threads for HTTP", Range{0, 64}},
+     "Conclave only: number of threads on which a server serves clients and agents. 0: none; the "
+     "main thread serves them. -1: derived from the cores and the memory of its cgroup or host",
+     Range{-1, 64}},
     {"ui_config.content_path", text, "path of the web interface", Default{default_ui_path},
      Flag{"ui-content-path"}, Alias{"ui_content_path"}},
     {"ui_config.enabled", CONCLAVE_FIELD(ui), "serve the web interface; on by default with -dev",

@@ -7,9 +7,11 @@
 #include "base/run/random.h"
 #include "base/run/run_on.h"
 #include "base/run/run_together.h"
+#include "daemon/dns/store_directory.h"
 #include "daemon/http/federation/routing.h"
 #include "daemon/http/lock_calls.h"
 #include "daemon/http/routes.h"
+#include "daemon/locks/worker_order.h"
 #include "daemon/request/contact.h"
 
 namespace conclave::cli {
@@ -31,7 +33,7 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
     : own_loop_(main == nullptr ? std::optional<Loop>(std::in_place, std::move(name))
                                 : std::nullopt),
       loop_(main == nullptr ? *own_loop_ : *main),
-      reader_(shared.store.make_reader()),
+      reader_(main == nullptr ? shared.store.make_thread_reader() : shared.store.make_reader()),
       hub_(loop_, *reader_, shared.large_reads, shared.metrics),
       forwarder_(loop_, shared.main, shared.replica, shared.rpc, shared.leader_hold),
       context_{{loop_, shared.replica, *reader_, hub_, shared.clock, shared.metrics,
@@ -42,10 +44,16 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
                shared.keyring,
                &shared.security},
       keyspace_(context_, shared.large_reads, shared.etcd),
+      changes_(shared.changes, loop_,
+               [this](const daemon::ChangeSet& changes) {
+                 hub_.publish(changes);
+                 keyspace_.publish(changes);
+               }),
       router_(shared.router_options),
       recent_events_(shared.event_cutoff, agent::RecentEvents::Applies::on_request, router_),
       default_token_(shared.tokens, recent_events_),
       server_(loop_, shared.limits, default_token_, shared.metrics) {
+  hub_.on_catch_up([this] { changes_.catch_up(); });
   router_.report_cache_bytes(daemon::ResponseCache::memory(shared.metrics));
   context_.keyspace = &keyspace_;
   context_.zookeeper_watches = &shared.zookeeper_watches;
@@ -54,9 +62,19 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
   context_.verifier = &shared.verifier;
   context_.trends = &shared.trends;
   context_.shrinker = &shared.shrinker;
-  context_.ask_self = shared.ask_http;
+  context_.ask_self = [this](api::Request request) {
+    return upstream_.call_until(std::move(request), nullptr);
+  };
   context_.await_token_copy = std::bind_front(daemon::await_copied_token, &context_);
   daemon::add_server_routes(router_, context_);
+  daemon::add_server_routes(upstream_router_, context_);
+  daemon::add_dns_routes(upstream_router_, context_);
+  daemon::add_lock_call_routes(upstream_router_, context_);
+  daemon::add_federation_routes(upstream_router_, context_);
+  if (own_loop_) {
+    agents_.emplace(loop_, shared.rpc_server, shared.metrics);
+    agents_->add_lasting(api::RpcMethod::http, forwarded_handler(loop_, shared));
+  }
   if (shared.etcd.options.client_url.empty()) return;
   api::HttpLimits limits = shared.limits;
   limits.client_pool = api::ClientPool::etcd;
@@ -70,24 +88,20 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
 
 Front::~Front() { join(); }
 
-void Front::publish(const std::shared_ptr<const daemon::ChangeSet>& changes) {
-  if (loop_.is_here()) {
-    publish_here(*changes);
-  } else {
-    loop_.post([this, changes] { publish_here(*changes); });
-  }
+api::LastingHandler Front::forwarded_handler(Loop& loop, const FrontShared& shared) {
+  return daemon::forwarded_handler(loop, shared.replica,
+                                   std::bind_front(&InProcessUpstream::call_until, &upstream_),
+                                   shared.forwarded_writes);
 }
 
-void Front::publish_here(const daemon::ChangeSet& changes) {
-  hub_.publish(changes);
-  keyspace_.publish(changes);
+void Front::share_connections_with(Front& other) {
+  other.context_.wide = context_.wide;
+  other.context_.services[typeid(daemon::WorkerOrder)] = context_.service<daemon::WorkerOrder>();
+  server_.share_connections_with(other.server_);
+  if (etcd_server_) etcd_server_->share_connections_with(*other.etcd_server_);
 }
 
-void Front::start(std::vector<HttpSocket> sockets) {
-  for (HttpSocket& socket : sockets) {
-    (socket.protocol == Protocol::etcd ? *etcd_server_ : server_)
-        .serve(socket.descriptor, std::move(socket.tls));
-  }
+void Front::start() {
   loop_.spawn("contact with the leader", daemon::end_waits_when_cut_off(&context_));
   if (etcd_port_) loop_.spawn("readiness of the etcd port", etcd_port_->follow_readiness());
   if (own_loop_) {
@@ -107,16 +121,16 @@ void Front::reconfigure(const std::shared_ptr<const daemon::ServerSettings>& set
   });
 }
 
-void Front::add(std::vector<HttpSocket> sockets) {
+void Front::serve(std::vector<HttpSocket> sockets) {
   loop_.post([this, sockets = std::move(sockets)] {
-    for (const HttpSocket& socket : sockets) server_.serve(socket.descriptor, socket.tls);
+    for (const HttpSocket& socket : sockets) {
+      (socket.protocol == Protocol::etcd ? *etcd_server_ : server_)
+          .serve(socket.descriptor, socket.tls);
+    }
   });
 }
 
-Task<void> Front::stop(Nanos grace) {
-  if (loop_.is_here()) co_return co_await stop_here(grace);
-  co_await run_on(loop_, stop_here(grace));
-}
+Task<void> Front::stop(Nanos grace) { co_await run_on(loop_, stop_here(grace)); }
 
 Task<void> Front::stop_here(Nanos grace) {
   daemon::connection_locks_of(context_).stop();
@@ -130,7 +144,7 @@ Task<void> Front::stop_here(Nanos grace) {
 
 void Front::join() {
   if (!thread_.joinable()) return;
-  loop_.stop();
+  loop_.post([this] { loop_.stop(); });  // What main has posted before still runs.
   thread_.join();
 }
 

@@ -1,9 +1,9 @@
 #pragma once
 
-/// A front: one loop that answers HTTP, with its own reader, watch hub, router and server. Built
-/// and destroyed while its loop does not run; everything else on its loop.
+/// A front: one loop that serves HTTP, etcd's API and agents, with its own reader, watch hub and
+/// routers. Built and destroyed while its loop does not run; everything else on its loop.
 
-#include <functional>
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,16 +15,19 @@
 #include "api/http/server.h"
 #include "api/rest/router.h"
 #include "api/rpc/lasting_calls.h"
+#include "api/rpc/rpc_server.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
 #include "cli/agent/process/listeners.h"
+#include "cli/agent/process/server/in_process_upstream.h"
 #include "daemon/etcd/server/port.h"
 #include "daemon/etcd/service/keyspace.h"
 #include "daemon/http/context.h"
 #include "daemon/http/forwarding.h"
 #include "daemon/replica/snapshot_service.h"
 #include "daemon/request/large_reads.h"
+#include "daemon/request/watch/change_relay.h"
 #include "daemon/request/watch/hub.h"
 #include "daemon/security/keyring_operations.h"
 #include "daemon/store/store.h"
@@ -34,7 +37,8 @@ namespace conclave::cli {
 /// What all fronts share; each outlives them.
 struct FrontShared {
   Loop& main;
-  daemon::Store& store;
+  daemon::GenerationStore& store;
+  daemon::ChangeRelay& changes;
   daemon::LargeReads& large_reads;
   daemon::Replica& replica;
   daemon::SessionRenewals& renewals;
@@ -60,8 +64,8 @@ struct FrontShared {
   daemon::Trends& trends;
   daemon::FileShrinker& shrinker;
   std::vector<std::string> host_names;
-  /// daemon::ServerContext::ask_self.
-  std::function<Task<api::Response>(api::Request)> ask_http;
+  api::RpcServer& rpc_server;                  ///< Main's.
+  std::atomic<std::size_t>& forwarded_writes;  ///< See daemon::forwarded_handler().
 };
 
 class Front {
@@ -74,13 +78,18 @@ class Front {
   /// Routes may be added before start().
   api::Router& router() { return router_; }
   daemon::ServerContext& context() { return context_; }
+  /// Answers this server's own agent, and other nodes.
+  InProcessUpstream& upstream() { return upstream_; }
+  /// Returns a handler of forwarded requests for an RpcServer on `loop`.
+  api::LastingHandler forwarded_handler(Loop& loop, const FrontShared& shared);
 
-  /// Called on main after each committed batch.
-  void publish(const std::shared_ptr<const daemon::ChangeSet>& changes);
-  /// Begins to serve these descriptors, which it owns from now on. Main thread.
-  void start(std::vector<HttpSocket> sockets);
-  /// Serves these, too. Any loop.
-  void add(std::vector<HttpSocket> sockets);
+  /// This front accepts the connections of both, and shares what a client expects to be the same on
+  /// all its connections to a server. Call it before start().
+  void share_connections_with(Front& other);
+  /// Main thread.
+  void start();
+  /// Accepts connections on these descriptors, which it owns from now on. Any loop.
+  void serve(std::vector<HttpSocket> sockets);
   /// Takes what of a new configuration concerns HTTP. Any loop.
   void reconfigure(const std::shared_ptr<const daemon::ServerSettings>& settings,
                    const api::RouterOptions& options, const api::HttpLimits& limits);
@@ -90,7 +99,6 @@ class Front {
   void join();
 
  private:
-  void publish_here(const daemon::ChangeSet& changes);
   Task<void> stop_here(Nanos grace);
 
   std::optional<Loop> own_loop_;
@@ -100,13 +108,17 @@ class Front {
   daemon::LeaderForwarder forwarder_;
   daemon::ServerContext context_;
   daemon::etcd::Keyspace keyspace_;
+  daemon::ChangeRelay::Receiver changes_;
   api::Router router_;
+  api::Router upstream_router_{api::RouterOptions{}};
+  InProcessUpstream upstream_{loop_, upstream_router_};
   agent::RecentEvents recent_events_;
   agent::DefaultToken default_token_;
   api::HttpServer server_;
   // Only with an etcd port.
   std::optional<daemon::etcd::Port> etcd_port_;
   std::optional<api::HttpServer> etcd_server_;
+  std::optional<api::RpcServer> agents_;  ///< Only on a thread of its own.
   std::thread thread_;
 };
 

@@ -220,14 +220,15 @@ Task<void> ServerPart::settle(Nanos patience) {
   rpc_server_.refuse_calls();
   federation_.links().say_goodbye();
   const Nanos began = clock_.boot_now();
-  const auto is_busy = [&] {
-    const Nanos waited = clock_.boot_now() - began;
+  for (Nanos waited{}; waited < patience; waited = clock_.boot_now() - began) {
+    // In this order, because a write that ends on another loop becomes a reply.
+    const bool had_writes = forwarded_writes_ > 0 || replica_.has_proposals();
+    const api::RpcServer::Pending pending = co_await rpc_server_.pending();
     const bool expects_calls =
-        waited < goodbye_max && (rpc_server_.expects_calls() || federation_.links().is_busy());
-    return waited < patience && (expects_calls || forwarded_writes_ > 0 ||
-                                 replica_.has_proposals() || rpc_server_.has_replies());
-  };
-  while (is_busy()) co_await sleep_for(main_, look_for_leader_again);
+        waited < goodbye_max && (pending.calls || federation_.links().is_busy());
+    if (!had_writes && !expects_calls && !pending.replies) break;
+    co_await sleep_for(main_, look_for_leader_again);
+  }
   co_await backups_.ship_rest();
   // Who was answered just now passes it on.
   co_await sleep_for(main_, look_for_leader_again);

@@ -7,6 +7,7 @@
 ///
 /// Main thread, built before main runs and destroyed after it ended.
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -49,7 +50,6 @@
 #include "daemon/store/store.h"
 #include "daemon/trends/trends.h"
 #include "daemon/verification/verifier.h"
-#include "daemon/zookeeper/server/port.h"
 #include "daemon/zookeeper/server/watch_reports.h"
 #include "raft/wal/wal.h"
 
@@ -107,7 +107,7 @@ class ServerPart final : public agent::Cluster {
   api::LastingRpc& rpc() { return rpc_client_; }
   api::RpcServer& rpc_server() { return rpc_server_; }
   /// See daemon::forwarded_handler().
-  std::size_t& forwarded_writes() { return forwarded_writes_; }
+  std::atomic<std::size_t>& forwarded_writes() { return forwarded_writes_; }
   // agent::Cluster: the member table as applied here.
   Task<std::vector<api::Member>> members() override { co_return membership_.members(); }
   Task<std::size_t> count_members() override { co_return membership_.members().size(); }
@@ -204,7 +204,7 @@ class ServerPart final : public agent::Cluster {
   Listener listener_;
   Listener wan_listener_;
   ServerGauges gauges_;
-  std::size_t forwarded_writes_ = 0;
+  std::atomic<std::size_t> forwarded_writes_ = 0;
 };
 
 }  // namespace conclave::cli

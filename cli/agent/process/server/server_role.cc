@@ -7,21 +7,21 @@
 
 #include "base/core/assert.h"
 #include "base/run/log.h"
+#include "base/run/loop_thread.h"
 #include "base/run/random.h"
 #include "base/run/run_on.h"
+#include "base/run/run_together.h"
+#include "base/run/sharing/resource_limits.h"
+#include "base/run/stall_meter.h"
 #include "cli/agent/process/agent_part.h"
 #include "cli/agent/process/dns_part.h"
 #include "cli/agent/process/role.h"
 #include "cli/agent/process/server/front.h"
-#include "cli/agent/process/server/in_process_upstream.h"
 #include "cli/agent/process/server/server_part.h"
 #include "cli/agent/process/server/server_problems.h"
 #include "cli/agent/process/server/zookeeper_part.h"
 #include "daemon/clients/directory.h"
 #include "daemon/dns/store_directory.h"
-#include "daemon/http/forwarding.h"
-#include "daemon/http/lock_calls.h"
-#include "daemon/http/routes.h"
 #include "daemon/request/key_quotas.h"
 #include "daemon/request/large_reads.h"
 
@@ -34,19 +34,33 @@ constexpr Nanos quota_recount_period = std::chrono::seconds(1);
 /// Recounting takes at most a twentieth of the main loop's time.
 constexpr int quota_rest_per_work = 20;
 
+std::int64_t front_threads_of(const AgentConfig& config) {
+  if (config.front_threads >= 0) return config.front_threads;
+  return default_front_threads(core_limit(cores_by_affinity()), memory_limit());
+}
+
+Task<bool> stop_front(Front* front, Nanos grace) {
+  co_await front->stop(grace);
+  co_return true;
+}
+
 class ServerRole final : public Role {
  public:
   ServerRole(RoleParts parts, std::unique_ptr<ServerPart> server);
+  ~ServerRole() override {
+    if (front_threads_ > 0) discard_work(main_);
+  }
+  ServerRole(const ServerRole&) = delete;
+  ServerRole& operator=(const ServerRole&) = delete;
 
   agent::Cluster& cluster() override { return *server_; }
   std::string cluster_id() const override { return server_->cluster_id(); }
-  api::Upstream& upstream() override { return *upstream_; }
+  api::Upstream& upstream() override { return fronts_.front()->upstream(); }
   void connect(AgentPart& agent) override;
   Result<void> start() override;
-  std::size_t fronts() const override { return serving_fronts_; }
   std::vector<Loop*> loops() override;
-  void serve(std::vector<std::vector<HttpSocket>> sockets) override;
-  void add(std::vector<std::vector<HttpSocket>> sockets) override;
+  void serve(std::vector<HttpSocket> sockets) override;
+  void add(std::vector<HttpSocket> sockets) override;
   void reconfigure(const AgentConfig& config) override;
   Task<void> stop_fronts(Nanos grace) override;
   void stop() override { server_->stop(); }
@@ -58,6 +72,7 @@ class ServerRole final : public Role {
 
  private:
   void build_fronts(RoleParts& parts);
+  void build_zookeeper_port(const RoleParts& parts);
   Task<JobResult> recount_quotas();
   /// What holds for all fronts.
   std::shared_ptr<const daemon::ServerSettings> settings_of(const AgentConfig& config);
@@ -69,20 +84,20 @@ class ServerRole final : public Role {
   Loop& main_;
   Metrics& metrics_;
   const agent::OwnTokens& tokens_;
+  const std::int64_t front_threads_;
   std::unique_ptr<ServerPart> server_;
+  const std::unique_ptr<daemon::Reader> reader_;  ///< Main's.
+  daemon::ChangeRelay changes_{main_};
   daemon::LargeReads large_reads_;
   daemon::ClientDirectory clients_;
   Loop dns_loop_{"dns"};
-  const std::unique_ptr<daemon::Reader> dns_reader_;  ///< Main's.
+  const std::unique_ptr<daemon::Reader> dns_reader_;  ///< nullptr if main reads for DNS.
   daemon::StoreDirectory dns_directory_;
   DnsPart dns_;
   agent::EventCutoff event_cutoff_;
   std::vector<std::unique_ptr<Front>> fronts_;
-  std::size_t serving_fronts_ = 0;  ///< The first so many fronts have sockets.
-  std::unique_ptr<daemon::zookeeper::Port> zookeeper_port_;  ///< nullptr if it is off.
+  std::optional<daemon::zookeeper::PortGroup> zookeeper_port_;
   std::optional<ServerProblems> problems_;
-  std::optional<api::Router> upstream_router_;
-  std::optional<InProcessUpstream> upstream_;
   std::shared_ptr<daemon::KeyQuotas> quotas_;  ///< nullptr if none are configured. Main thread.
   Job& quota_job_;
 };
@@ -92,28 +107,30 @@ ServerRole::ServerRole(RoleParts parts, std::unique_ptr<ServerPart> server)
       main_(parts.main),
       metrics_(parts.metrics),
       tokens_(parts.tokens),
+      front_threads_(front_threads_of(parts.config)),
       server_(std::move(server)),
+      reader_(server_->store().make_reader()),
       large_reads_(large_read_options(parts.config, parts.identity), parts.metrics),
       clients_(parts.jobs, server_->membership(), server_->rpc(), server_->rpc_server(),
                parts.identity.node_id, node_name_),
-      dns_reader_(server_->store().make_reader()),
-      dns_directory_(parts.main, dns_loop_, parts.clock, server_->replica(), *dns_reader_,
-                     node_name_, Rng(random_u64())),
+      dns_reader_(front_threads_ > 0 ? server_->store().make_thread_reader() : nullptr),
+      dns_directory_(dns_reader_ ? dns_loop_ : main_, dns_loop_, parts.clock, server_->replica(),
+                     dns_reader_ ? *dns_reader_ : *reader_, node_name_, Rng(random_u64())),
       dns_(parts.config, std::move(parts.dns_sockets), dns_loop_, dns_directory_, {}, parts.clock,
            parts.metrics),
       event_cutoff_(
-          parts.jobs, [this](api::Request request) { return upstream_->call(std::move(request)); },
+          parts.jobs, [this](api::Request request) { return upstream().call(std::move(request)); },
           parts.config.datacenter),
       quota_job_(parts.jobs.add(
           {.name = "key_quotas", .run = [this](JobRun) { return recount_quotas(); }})) {
   build_fronts(parts);
+  build_zookeeper_port(parts);
 }
 
 Task<JobResult> ServerRole::recount_quotas() {
   const auto quotas = quotas_;
   Nanos worked{};
-  if (quotas != nullptr)
-    worked = co_await daemon::recount_quotas(&main_, dns_reader_.get(), quotas);
+  if (quotas != nullptr) worked = co_await daemon::recount_quotas(&main_, reader_.get(), quotas);
   daemon::show_quota_usage(metrics_, quotas.get());
   if (quotas == nullptr) co_return when_woken;
   co_return std::max(quota_recount_period, worked * quota_rest_per_work);
@@ -121,78 +138,72 @@ Task<JobResult> ServerRole::recount_quotas() {
 
 void ServerRole::build_fronts(RoleParts& parts) {
   const AgentConfig& config = parts.config;
-  const FrontShared shared{
-      parts.main,
-      server_->store(),
-      large_reads_,
-      server_->replica(),
-      server_->leases(),
-      server_->membership(),
-      server_->rpc(),
-      parts.clock,
-      parts.metrics,
-      server_->snapshots(),
-      server_->keyring_changes(),
-      server_->security_operations(),
-      settings_of(config),
-      std::move(parts.routes),
-      http_limits(config),
-      config.replica.rpc_hold_timeout,
-      parts.tokens,
-      event_cutoff_,
-      server_->seal(),
-      server_->federation(),
-      server_->etcd().shared(),
-      server_->zookeeper_watches(),
-      server_->backups(),
-      server_->verifier(),
-      server_->trends(),
-      server_->shrinker(),
-      config.http_host_names,
-      [this](api::Request request) { return upstream_->call_until(std::move(request), nullptr); }};
+  const FrontShared shared{parts.main,
+                           server_->store(),
+                           changes_,
+                           large_reads_,
+                           server_->replica(),
+                           server_->leases(),
+                           server_->membership(),
+                           server_->rpc(),
+                           parts.clock,
+                           parts.metrics,
+                           server_->snapshots(),
+                           server_->keyring_changes(),
+                           server_->security_operations(),
+                           settings_of(config),
+                           std::move(parts.routes),
+                           http_limits(config),
+                           config.replica.rpc_hold_timeout,
+                           parts.tokens,
+                           event_cutoff_,
+                           server_->seal(),
+                           server_->federation(),
+                           server_->etcd().shared(),
+                           server_->zookeeper_watches(),
+                           server_->backups(),
+                           server_->verifier(),
+                           server_->trends(),
+                           server_->shrinker(),
+                           config.http_host_names,
+                           server_->rpc_server(),
+                           server_->forwarded_writes()};
   dns_directory_.permit(shared.settings, dns_token());
-  if (config.front_threads == 0) {
-    fronts_.push_back(std::make_unique<Front>(&parts.main, "main", shared));
-  }
-  for (std::int64_t n = 0; n < config.front_threads; ++n) {
+  if (front_threads_ == 0) fronts_.push_back(std::make_unique<Front>(&main_, "main", shared));
+  for (std::int64_t n = 0; n < front_threads_; ++n) {
     fronts_.push_back(std::make_unique<Front>(nullptr, "front" + std::to_string(n), shared));
+    if (n > 0) fronts_.front()->share_connections_with(*fronts_.back());
+    StallMeter::of(main_).watch(fronts_.back()->loop());
   }
-  serving_fronts_ = fronts_.size();
-  if (zookeeper_addresses(config, parts.identity).has_port()) {
-    // That port runs on the main loop, so it needs a front's context there.
-    if (config.front_threads > 0)
-      fronts_.push_back(std::make_unique<Front>(&parts.main, "main", shared));
-    zookeeper_port_ =
-        make_zookeeper_port(config, parts.identity, fronts_.back()->context(),
-                            server_->zookeeper_timers(), large_reads_, server_->raft_control());
-    server_->zookeeper_watches().attach(zookeeper_port_->connections());
-  }
+  metrics_.gauge("conclave.front_threads", "Threads that serve clients; 0 = the main thread does")
+      .set(static_cast<double>(front_threads_));
   for (const auto& front : fronts_) {
     front->context().clients = &clients_;
     clients_.local().add_loop(front->loop());
   }
-  problems_.emplace(parts, *server_, fronts_.front()->context());
+  Front& first = *fronts_.front();
+  problems_.emplace(parts, *server_, first.context());
   for (const auto& front : fronts_) front->context().problems = &problems_->monitor();
-  upstream_router_.emplace(api::RouterOptions{});
-  daemon::add_server_routes(*upstream_router_, fronts_.front()->context());
-  daemon::add_dns_routes(*upstream_router_, fronts_.front()->context());
-  daemon::add_lock_call_routes(*upstream_router_, fronts_.front()->context());
-  daemon::add_federation_routes(*upstream_router_, fronts_.front()->context());
-  upstream_.emplace(fronts_.front()->loop(), *upstream_router_);
-  dns_directory_.ask_elsewhere_through(*upstream_);
+  dns_directory_.ask_elsewhere_through(first.upstream());
   daemon::Federation& federation = server_->federation();
-  federation.links().serve_with(std::bind_front(&InProcessUpstream::call_until, &*upstream_));
+  federation.links().serve_with(std::bind_front(&InProcessUpstream::call_until, &first.upstream()));
   federation.parts().replication_token = [tokens = &tokens_] {
     return tokens->secret_for(agent::TokenUse::replication);
   };
-  server_->rpc_server().add_lasting(
-      api::RpcMethod::http,
-      daemon::forwarded_handler(
-          parts.main, server_->replica(),
-          [at = &*upstream_](api::Request request, std::shared_ptr<api::CallEnd> end) {
-            return at->call_until(std::move(request), std::move(end));
-          },
-          server_->forwarded_writes()));
+  server_->rpc_server().add_lasting(api::RpcMethod::http, first.forwarded_handler(main_, shared));
+}
+
+void ServerRole::build_zookeeper_port(const RoleParts& parts) {
+  if (!zookeeper_addresses(parts.config, parts.identity).has_port()) return;
+  std::vector<daemon::AccessContext*> contexts;
+  contexts.reserve(fronts_.size());
+  for (const auto& front : fronts_) contexts.push_back(&front->context());
+  zookeeper_port_.emplace(
+      daemon::zookeeper::PortGroup::Parts{main_, changes_, server_->zookeeper_timers(),
+                                          large_reads_},
+      zookeeper_setting(parts.config, parts.identity, server_->raft_control(), server_->replica()),
+      contexts);
+  server_->zookeeper_watches().attach(*zookeeper_port_);
 }
 
 std::shared_ptr<const daemon::ServerSettings> ServerRole::settings_of(const AgentConfig& config) {
@@ -216,11 +227,11 @@ void ServerRole::connect(AgentPart& agent) {
   agent.on_sync_problem(
       [this](const std::string& why) { server_->security().set_sync_problem(why); });
   for (const auto& front : fronts_) agent.add_routes(front->router());
+  server_->replica().before_changes(std::bind_front(&daemon::ChangeRelay::append, &changes_));
   server_->replica().on_changes([this](const std::shared_ptr<const daemon::ChangeSet>& changes) {
     // First: who is told of a change over HTTP may ask DNS next.
     if (dns_.is_on()) dns_directory_.publish(changes);
-    for (const auto& front : fronts_) front->publish(changes);
-    if (zookeeper_port_) zookeeper_port_->publish(*changes);
+    changes_.release();
   });
   server_->replica().on_leadership([this, at = &agent](bool leading) {
     if (!leading) return;
@@ -241,23 +252,24 @@ Result<void> ServerRole::start() {
   return {};
 }
 
-void ServerRole::serve(std::vector<std::vector<HttpSocket>> sockets) {
-  for (std::size_t n = 0; n < serving_fronts_; ++n) {
-    std::vector<HttpSocket> own;
-    for (HttpSocket& socket : sockets[n]) {
-      if (socket.protocol != Protocol::zookeeper) {
-        own.push_back(std::move(socket));
-      } else if (Descriptor copy(socket.descriptor); n == 0) {  // Only main serves that port.
-        zookeeper_port_->serve(copy.release(), std::move(socket.tls));
-      }
-    }
-    fronts_[n]->start(std::move(own));
-  }
+void ServerRole::serve(std::vector<HttpSocket> sockets) {
+  if (front_threads_ > 0) log_info("agent", "Serving clients on {} threads", front_threads_);
+  for (const auto& front : fronts_) front->start();
+  if (zookeeper_port_) zookeeper_port_->start();
+  add(std::move(sockets));
   dns_.start();
 }
 
-void ServerRole::add(std::vector<std::vector<HttpSocket>> sockets) {
-  for (std::size_t n = 0; n < serving_fronts_; ++n) fronts_[n]->add(std::move(sockets[n]));
+void ServerRole::add(std::vector<HttpSocket> sockets) {
+  std::vector<HttpSocket> others;
+  for (HttpSocket& socket : sockets) {
+    if (socket.protocol == Protocol::zookeeper) {
+      zookeeper_port_->serve(socket.descriptor, std::move(socket.tls));
+    } else {
+      others.push_back(std::move(socket));
+    }
+  }
+  fronts_.front()->serve(std::move(others));
 }
 
 std::vector<Loop*> ServerRole::loops() {
@@ -274,11 +286,11 @@ void ServerRole::reconfigure(const AgentConfig& config) {
   dns_.reconfigure(config.dns);
   dns_directory_.permit(settings, dns_token());
   for (const auto& front : fronts_) front->reconfigure(settings, *options, http_limits(config));
+  if (zookeeper_port_) zookeeper_port_->reconfigure();
   main_.post([this, acl = config.acl, backup = config.backup, shared = config.shared_settings] {
     problems_->reconfigure(shared);
     server_->reconfigure(acl);
     server_->backups().configure(backup);
-    if (zookeeper_port_) zookeeper_port_->reconfigure();
   });
 }
 
@@ -286,7 +298,10 @@ Task<void> ServerRole::stop_fronts(Nanos grace) {
   co_await server_->hand_over();
   co_await dns_.stop();
   if (zookeeper_port_) co_await zookeeper_port_->stop(std::min(grace, zookeeper_drain_max));
-  for (const auto& front : fronts_) co_await front->stop(grace);
+  std::vector<Task<bool>> stops;
+  stops.reserve(fronts_.size());
+  for (const auto& front : fronts_) stops.push_back(stop_front(front.get(), grace));
+  co_await run_together(&main_, "stop a front", std::move(stops));
   co_await server_->settle(grace);
 }
 

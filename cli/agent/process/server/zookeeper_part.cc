@@ -63,19 +63,12 @@ daemon::Advertisement zookeeper_advertisement(const daemon::ZkAdvertise& address
   return {"zookeeper_address", {.body = daemon::ZkCommand{addresses}}, is_stored, warn};
 }
 
-std::unique_ptr<daemon::zookeeper::Port> make_zookeeper_port(const AgentConfig& config,
-                                                             const Identity& identity,
-                                                             daemon::AccessContext& context,
-                                                             daemon::LeaderTimers& timers,
-                                                             daemon::LargeReads& large_reads,
-                                                             const daemon::RaftControl& raft) {
-  return std::make_unique<daemon::zookeeper::Port>(
-      context, timers, large_reads,
-      daemon::zookeeper::PortSetting{
-          config.zookeeper, config.ports.zookeeper, config.ports.zookeeper_tls,
-          [&raft, &replica = daemon::Guard::open(context.replica), self = identity.node_id] {
-            return ensemble_of(raft, replica, self);
-          }});
+daemon::zookeeper::PortSetting zookeeper_setting(const AgentConfig& config,
+                                                 const Identity& identity,
+                                                 const daemon::RaftControl& raft,
+                                                 const daemon::Replica& replica) {
+  return {config.zookeeper, config.ports.zookeeper, config.ports.zookeeper_tls,
+          [&raft, &replica, self = identity.node_id] { return ensemble_of(raft, replica, self); }};
 }
 
 }  // namespace conclave::cli

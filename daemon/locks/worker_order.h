@@ -1,0 +1,42 @@
+#pragma once
+
+/// The order in which workers began to wait for tasks at one server, on any of its loops. A loop
+/// takes a task only for a worker whose turn it is, so the loops do not race for the same task.
+/// Any thread.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <string>
+
+#include "base/run/loop.h"
+
+namespace conclave::daemon {
+
+class WorkerOrder {
+ public:
+  /// Returns the worker's ticket; later workers get higher ones. When a worker on another loop
+  /// leaves the same queue, one `moved_up` of this loop's workers is posted to `loop`.
+  std::uint64_t join(const std::string& queue, Loop& loop, std::function<void()> moved_up);
+  /// Does nothing if the worker has left already.
+  void leave(const std::string& queue, std::uint64_t ticket);
+  /// The highest ticket among the first `count` workers; 0 if there is none.
+  std::uint64_t last_of_first(const std::string& queue, std::uint64_t count) const;
+
+ private:
+  struct OnLoop {
+    std::size_t workers = 0;
+    std::function<void()> moved_up;
+  };
+  struct Line {
+    std::map<std::uint64_t, Loop*> workers;  ///< By ticket.
+    std::map<Loop*, OnLoop> loops;
+  };
+
+  mutable std::mutex mutex_;
+  std::map<std::string, Line> lines_;
+  std::uint64_t last_ticket_ = 0;
+};
+
+}  // namespace conclave::daemon
