@@ -205,7 +205,7 @@ int run(FleetPlan plan, Share share) {
 }  // namespace
 }  // namespace conclave::bench
 
-int main(int argc, char** argv) {
+int main(int argc, char** argv) try {
   conclave::bench::FleetPlan plan;
   conclave::bench::Share share;
   CLI::App app("The agents of many hosts in one process; commands come on standard input.");
@@ -222,4 +222,7 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(1, 1'000'000));
   CLI11_PARSE(app, argc, argv);
   return conclave::bench::run(std::move(plan), share);
+} catch (const std::exception& error) {
+  std::fprintf(stderr, "bench_fleet: %s\n", error.what());
+  return 1;
 }

@@ -409,7 +409,7 @@ int run(const Options& options) {
 
 }  // namespace conclave::bench
 
-int main(int argc, char** argv) {
+int main(int argc, char** argv) try {
   conclave::bench::Options options;
   CLI::App app("Closed-loop load on one server; prints one JSON object.");
   app.add_option("--server", options.server, "Protocol")
@@ -440,4 +440,7 @@ int main(int argc, char** argv) {
                  "What `ask` asks for; {} stands for a random number below --keys, {any} for any");
   CLI11_PARSE(app, argc, argv);
   return conclave::bench::run(options);
+} catch (const std::exception& error) {
+  std::fprintf(stderr, "bench_load: %s\n", error.what());
+  return 1;
 }
