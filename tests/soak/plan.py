@@ -12,7 +12,8 @@ TRAITS = {
     "five": "five servers instead of three",
     "secured": "`cluster secure` has run, and clients have narrow tokens",
     "encrypted": "the nodes share an `encrypt` key",
-    "threads": "the servers have two front threads",
+    "threads": "the servers have four front threads instead of none",
+    "one-thread": "the servers have one front thread",
     "backups": "scheduled backups go to a directory",
     "federated": "a second datacenter is linked, and a prefix of it is mirrored",
     "direct": "clients use the servers instead of an agent",
@@ -22,7 +23,7 @@ TRAITS = {
     "recipes": "the recipes of docs/api run after the last step",
     "previous": "all nodes begin with the previous release (--old-binary)",
 }
-ALTERNATIVES = ({"single", "five"}, {"secured", "encrypted"},
+ALTERNATIVES = ({"single", "five"}, {"secured", "encrypted"}, {"threads", "one-thread"},
                 {"direct", "nginx", "haproxy", "remote"})
 SEQUENCES = pathlib.Path(__file__).with_name("sequences.txt")
 
@@ -110,9 +111,11 @@ def named_plans(seed, text):
     return plans
 
 
-def draw_traits(rnd):
+def draw_traits(rnd, seed):
     chances = {"single": 0.2, "threads": 0.5, "backups": 0.6, "federated": 0.35, "recipes": 0.3}
     traits = {trait for trait, chance in chances.items() if rnd.random() < chance}
+    if "threads" in traits and seed % 2:
+        traits ^= {"threads", "one-thread"}
     traits.add(rnd.choice(("", "", "secured", "secured", "secured", "encrypted")))
     remote = "remote" if "federated" in traits else ""
     traits.add(rnd.choice(("", "", "direct", "nginx", "haproxy", remote)))
@@ -135,7 +138,7 @@ def with_step(plan, step):
 
 def draw_plan(seed):
     rnd = random.Random(seed)
-    plan = Plan(seed, draw_traits(rnd), ())
+    plan = Plan(seed, draw_traits(rnd, seed), ())
     while len(plan.steps) < STEPS_DRAWN:
         is_repeat = plan.steps and rnd.random() < REPEAT_CHANCE
         step = plan.steps[-1][:1] if is_repeat else draw_event(rnd, plan)

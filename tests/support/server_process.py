@@ -13,10 +13,12 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 import urllib.error
 import urllib.request
+import zlib
 
 # Deadlines are about ten times the usual duration: a busy machine is not a failure.
 START_DEADLINE_S = 60
@@ -24,6 +26,13 @@ STOP_DEADLINE_S = 40
 
 SANITIZER_WORDS = ("ERROR: AddressSanitizer", "runtime error:", "WARNING: ThreadSanitizer",
                    "conclave: assertion failed:")
+
+
+def front_threads():
+    """The number in CONCLAVE_FRONT_THREADS. Otherwise half of the test scripts, by their names, run
+    their servers with two front threads, and the others with none."""
+    script = "/".join(pathlib.Path(sys.argv[0]).resolve().parts[-2:])
+    return int(os.environ.get("CONCLAVE_FRONT_THREADS", 2 * (zlib.crc32(script.encode()) % 2)))
 
 
 def binary():
@@ -136,12 +145,10 @@ class ServerProcess:
         return words + self.arguments
 
     def with_front_threads(self):
-        """The configuration, with the number of front threads in CONCLAVE_FRONT_THREADS unless the
-        test sets it."""
-        count = os.environ.get("CONCLAVE_FRONT_THREADS")
-        if count is None:
+        """The configuration, with front_threads() unless the test sets a number."""
+        if "-server" not in self.role():
             return self.config
-        performance = {"front_threads": int(count), **self.config.get("performance", {})}
+        performance = {"front_threads": front_threads(), **self.config.get("performance", {})}
         return {**self.config, "performance": performance}
 
     def role(self):

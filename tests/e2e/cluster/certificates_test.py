@@ -44,7 +44,9 @@ class SecuredCluster(unittest.TestCase):
         return agent
 
     def report(self):
-        return self.cluster.any_running().get("/v1/operator/security").json()
+        answer = self.cluster.any_running().get("/v1/operator/security")
+        self.assertEqual(answer.status, 200, answer.text() + self.cluster.logs())
+        return answer.json()
 
     def lead_to(self, last, **options):
         """Advances to the given step, taking each step as soon as all nodes are ready."""

@@ -30,12 +30,13 @@ class Datacenter:
         if self.site.encrypt_key:
             config["encrypt"] = self.site.encrypt_key
         if host.is_server:
+            threads = 4 if "threads" in self.site.traits else int("one-thread" in self.site.traits)
             config.update(
                 server=True, bootstrap_expect=self.size, retry_join=addresses,
                 ports={"etcd": 2379, "zookeeper": 2181}, storage={"quota_bytes": QUOTA_BYTES},
                 zookeeper={"max_session_timeout": "10m"},
                 performance={"raft_multiplier": min(10, 1 + self.patience),
-                             "front_threads": 2 if "threads" in self.site.traits else 0},
+                             "front_threads": threads},
                 autopilot={"server_stabilization_time": "1s",
                            "last_contact_threshold": f"{self.patience}s"})
         return config
