@@ -67,8 +67,8 @@ TEST_F(StoreDamage, older_checkpoint_is_refused_once_its_pages_were_used_again) 
   }
   abandon();
   flip(newest_checkpoint(), 4096 + 100);
-  // What the walk finds first depends on what the reused pages hold now.
-  expect_corrupt({"data.mdb: "});
+  // The page of the database list now holds other rows.
+  expect_corrupt({"data.mdb", "the database list contains an invalid entry"});
 }
 
 TEST_F(StoreDamage, no_readable_checkpoint_is_named) {
