@@ -46,6 +46,8 @@ class EtcdError(Exception):
         super().__init__(f"{error.code().name}: {error.details()}")
         self.code = error.code().name
         self.message = error.details()
+        # The write was applied, but a compaction or a restore has removed what it read.
+        self.is_lost_response = self.code == "UNKNOWN" and "its response is lost" in self.message
 
 
 class Stream:

@@ -149,7 +149,7 @@ class Clients:
         try:
             response = self.etcds[member].call(method, timeout, **request)
         except EtcdError as error:
-            if error.code not in (*UNKNOWN_OUTCOMES, *allowed):
+            if error.code not in (*UNKNOWN_OUTCOMES, *allowed) and not error.is_lost_response:
                 error.add_note(f"{method} {request} at {member.node}"[:500])
                 raise
         self.history.calls.append(Call(method, request, began, time.monotonic(), response))

@@ -41,7 +41,7 @@ class EtcdKeyspace(Workload):
                     return use(etcd)
             except (EtcdError, queue.Empty) as error:
                 code = getattr(error, "code", "UNAVAILABLE")
-                if code not in ("UNAVAILABLE", "DEADLINE_EXCEEDED"):
+                if code not in ("UNAVAILABLE", "DEADLINE_EXCEEDED") and not error.is_lost_response:
                     raise
                 require(time.monotonic() < deadline, "availability", repr(error))
             self.turn += 1
