@@ -12,6 +12,7 @@
 #include "api/rest/respond.h"
 #include "api/rest/router.h"
 #include "api/rest/token.h"
+#include "base/run/loop_thread.h"
 
 namespace conclave::api {
 namespace {
@@ -262,7 +263,7 @@ TEST_F(Routes, name_the_setting_that_limits_a_body) {
 
 TEST_F(Routes, run_on_the_loop_they_name) {
   Loop other("other");
-  std::thread thread([&] { other.run(); });
+  std::thread thread = run_on_own_thread(other);
   std::thread::id ran_on;
   router.add({.prefix = "/v1/agent/self",
               .methods = {Method::get},

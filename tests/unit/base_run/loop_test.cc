@@ -226,7 +226,7 @@ Task<void> visit(Loop* other, std::thread::id* there, std::thread::id* back, Loo
 TEST(RunOn, runs_there_and_comes_back) {
   Loop home("home");
   Loop other("other");
-  std::thread thread([&] { other.run(); });
+  std::thread thread = run_on_own_thread(other);
   std::thread::id there;
   std::thread::id back;
   home.spawn("visit", visit(&other, &there, &back, &home));

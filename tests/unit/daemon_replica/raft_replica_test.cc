@@ -4,6 +4,7 @@
 
 #include <thread>
 
+#include "base/run/loop_thread.h"
 #include "daemon/state/state_machine.h"
 #include "tests/unit/daemon_replica/fixture.h"
 
@@ -353,7 +354,7 @@ TEST_F(ReplicaTest, a_caller_on_another_loop_resumes_there) {
   Loop front("front");
   Visit seen;
   front.spawn("visit", visit(&*replica, &front, &seen));
-  std::thread main_thread([this] { loop.run(); });
+  std::thread main_thread = run_on_own_thread(loop);
   front.run();
   loop.stop();
   main_thread.join();
