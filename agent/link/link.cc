@@ -15,9 +15,7 @@ namespace {
 
 constexpr Nanos back_off_min = std::chrono::milliseconds(200);
 constexpr Nanos back_off_max = std::chrono::seconds(4);
-/// How long a suspected server has to say something.
-constexpr Nanos silence_max = std::chrono::milliseconds(1500);
-constexpr Nanos::rep rebalance_stretch_max = 3;
+constexpr Nanos::rep stretch_max = 3;
 
 /// Between 0 and `most`, at random.
 Nanos up_to(Nanos most, Rng& rng) {
@@ -68,7 +66,7 @@ Task<JobResult> Link::connect_or_renew() {
   if (!paused_) {
     co_await renew();
     if (server_.empty()) co_return JobResult(fail(ErrorCode::io, why_), Nanos{});
-    if (is_rebalance_due()) co_await rebalance();
+    if ((clock_.boot_now() - balanced_at_) / stretch() >= rebalance_after_) co_await rebalance();
   }
   co_return until_renewal();
 }
@@ -78,11 +76,8 @@ Nanos Link::until_renewal() {
   return std::max(told_renewal_at_ - clock_.boot_now(), Nanos{});
 }
 
-/// A move costs the servers more than many renewals, so it becomes rarer as they do.
-bool Link::is_rebalance_due() const {
-  const Nanos::rep stretch =
-      std::min(renew_period() / options_.renew_period, rebalance_stretch_max);
-  return (clock_.boot_now() - balanced_at_) / stretch >= rebalance_after_;
+Nanos::rep Link::stretch() const {
+  return std::min(renew_period() / options_.renew_period, stretch_max);
 }
 
 /// One round over all servers; when none answers, a pause that grows.
@@ -231,7 +226,7 @@ void Link::lose(const std::string& why) {
 
 /// Something went wrong there: finds out soon whether the server is still alive.
 void Link::suspect(const std::string& address) {
-  rpc_.suspect(address, silence_max);
+  rpc_.suspect(address, patience() * 3 / 2);
   if (server_ == address) look_now();
 }
 

@@ -58,8 +58,10 @@ struct LinkOptions {
   /// How long requests wait for a server after the last one was lost; later ones get a 500 at
   /// once.
   Nanos hold{std::chrono::seconds(7)};
-  /// After a random time between these, the agent moves to another server. It stays up to three
-  /// times as long if the server has lengthened the renewal period.
+  /// A server is pinged when a response is so late, and is left if it then stays silent for one
+  /// and a half times as long.
+  Nanos patience{std::chrono::seconds(1)};
+  /// After a random time between these, the agent moves to another server.
   Nanos rebalance_min{std::chrono::minutes(2)};
   Nanos rebalance_max{std::chrono::minutes(3)};
   api::WaitLimits waits;
@@ -127,7 +129,11 @@ class Link final : public api::Upstream {
   void suspect(const std::string& address);
   void note_renewal(const ServerCalls::HoldState& standing);
   Nanos until_renewal();
-  bool is_rebalance_due() const;
+  /// The factor, 1 to 3, by which the server has lengthened the renewal period. It applies to the
+  /// patience and to rebalancing too, because a large fleet's pings and moves can overload a
+  /// server.
+  Nanos::rep stretch() const;
+  Nanos patience() const { return options_.patience * stretch(); }
   Task<api::Response> forward(api::Request request, std::shared_ptr<api::CallCancel> cancel);
   Task<api::Response> forward_whole(api::Request request);
   struct Waiting {

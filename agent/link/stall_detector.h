@@ -1,8 +1,9 @@
 #pragma once
 
-/// Marks a server as suspect once a second while its response is overdue. Internal to agent/link.
+/// Marks a server as suspect while its response is overdue. Each time costs the server a ping and a
+/// renewal, and it may only be busy, so the intervals double. Internal to agent/link.
 
-#include <chrono>
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -16,21 +17,22 @@ class Link::StallDetector {
  public:
   StallDetector(Link& link, std::string server)
       : timer_(std::make_shared<Timer>(link.main_.executor())) {
-    wait(link, timer_, std::move(server));
+    wait(link, timer_, std::move(server), link.patience());
   }
 
  private:
-  static constexpr std::chrono::seconds interval{1};
+  static constexpr int backoff_max = 8;
 
   /// The handler holds a weak pointer: the timer may already have fired when the response arrives.
-  static void wait(Link& link, const std::shared_ptr<Timer>& timer, std::string server) {
+  static void wait(Link& link, const std::shared_ptr<Timer>& timer, std::string server,
+                   Nanos interval) {
     timer->expires_after(interval);
-    timer->async_wait([&link, weak = std::weak_ptr(timer),
+    timer->async_wait([&link, weak = std::weak_ptr(timer), interval,
                        server = std::move(server)](const boost::system::error_code& error) {
       const auto again = weak.lock();
       if (error || !again) return;
       link.suspect(server);
-      wait(link, again, server);
+      wait(link, again, server, std::min(2 * interval, backoff_max * link.patience()));
     });
   }
 

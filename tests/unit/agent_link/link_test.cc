@@ -66,6 +66,10 @@ class FakeServers final : public api::LastingRpc, public ServerCalls {
     co_return api::encode_answer(std::move(response));
   }
 
+  void suspect(const std::string&, Nanos silence_max) override {
+    suspicions.push_back({system_clock().boot_now(), silence_max});
+  }
+
   Task<Result<void>> greet(std::string address) override {
     greeted.push_back(address);
     if (on_greeted) on_greeted();
@@ -91,6 +95,7 @@ class FakeServers final : public api::LastingRpc, public ServerCalls {
   std::map<std::string, bool> leaderless;
   std::vector<std::string> asked;
   std::vector<std::string> greeted;
+  std::vector<std::pair<Nanos, Nanos>> suspicions;  ///< When, and the silence allowed.
   std::function<void()> on_greeted;
   Nanos pace{};
   bool release = false;
@@ -123,6 +128,7 @@ class LinkTest : public testing::Test {
     options.node = "here";
     options.renew_period = 20ms;
     options.hold = 300ms;
+    options.patience = 100ms;
     options.rebalance_min = options.rebalance_max = 1h;
     return options;
   }
@@ -196,6 +202,19 @@ TEST_F(LinkTest, follows_the_pace_of_the_server_and_then_stays_longer) {
   EXPECT_TRUE(run_until([this] { return fake.renewals > 6; }));
   EXPECT_EQ(link.added_silence(), Nanos{});
   EXPECT_GT(fake.greeted.size(), 1u);
+}
+
+TEST_F(LinkTest, a_large_fleet_is_patient_with_a_busy_server_and_backs_off) {
+  fake.pace = 2h;
+  connect();
+  const Nanos began = system_clock().boot_now();
+  ask("/v1/kv/a?slow");
+  ASSERT_TRUE(run_until([this] { return fake.suspicions.size() >= 2; }));
+  EXPECT_GE(fake.suspicions[0].first - began, 300ms);
+  EXPECT_GE(fake.suspicions[1].first - fake.suspicions[0].first, 600ms);
+  EXPECT_EQ(fake.suspicions[0].second, 450ms);
+  fake.release = true;
+  ASSERT_TRUE(run_until([this] { return answer.has_value(); }));
 }
 
 TEST_F(LinkTest, new_addresses_are_tried_before_the_rest_of_the_old_ones) {
