@@ -47,7 +47,7 @@ TEST(Crc32c, continues_over_any_cut) {
 TEST(Crc32c, instruction_and_table_agree_at_every_length_and_alignment) {
   Rng rng(1);
   std::string bytes;
-  for (int i = 0; i < 300; ++i) bytes.push_back(static_cast<char>(rng.next()));
+  for (int i = 0; i < 2500; ++i) bytes.push_back(static_cast<char>(rng.next()));
   for (std::size_t start = 0; start < 8; ++start) {
     for (std::size_t size = 0; size + start <= bytes.size(); size += 7) {
       const auto part = std::string_view(bytes).substr(start, size);
