@@ -4,6 +4,7 @@
 #include <lmdb.h>
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "base/core/assert.h"
@@ -14,6 +15,9 @@
 
 namespace conclave::daemon {
 namespace {
+
+/// A row's stored size is trusted only so far before its pieces are read.
+constexpr std::uint64_t reserved_bytes_max = 16 << 20;
 
 MDB_val as_value(std::string_view bytes) { return {bytes.size(), const_cast<char*>(bytes.data())}; }
 
@@ -43,6 +47,17 @@ std::optional<RowFrame> intact_frame(std::string_view key, std::string_view fram
   return fits_in_page(key, framed) ? read_frame(key, framed) : std::nullopt;
 }
 
+using OwnedCursor = std::unique_ptr<MDB_cursor, decltype(&mdb_cursor_close)>;
+
+/// The pieces of a row are adjacent, and a cursor finds the next one without a search from the
+/// root.
+OwnedCursor open_chunks(const Environment& environment, MDB_txn* txn) {
+  MDB_cursor* cursor = nullptr;
+  const int code = mdb_cursor_open(txn, environment.chunks(), &cursor);
+  if (code != 0) die_lmdb("open a cursor", environment, code);
+  return {cursor, mdb_cursor_close};
+}
+
 }  // namespace
 
 std::optional<std::string_view> RowReading::find(MDB_cursor* cursor, std::string_view key) const {
@@ -55,13 +70,19 @@ std::optional<std::string_view> RowReading::find(MDB_cursor* cursor, std::string
 }
 
 std::optional<std::string_view> RowReading::get(std::string_view key) {
+  if (!assembled_.empty() && last_assembled_key_ == key) return assembled_.back();
   const auto framed = find(cursor_at(key), key);
   if (!framed) return std::nullopt;
   if (read_ahead_) read_ahead_->note(framed->data());
   const RowFrame frame = checked_frame(key, *framed);
   if (frame.kind == RowKind::in_place) return frame.row;
   if (!assemble(frame.chunked, assembled_.emplace_back())) die_damaged(key, environment_);
+  last_assembled_key_ = key;
   return assembled_.back();
+}
+
+void RowReading::forget_assembled_but_last() {
+  while (assembled_.size() > 1) assembled_.pop_front();
 }
 
 void RowReading::scan(std::string_view prefix, std::string_view from, ReadRows::Visitor visit) {
@@ -108,11 +129,13 @@ Position RowReading::position() {
 
 bool RowReading::assemble(const ChunkedRow& row, std::string& out) {
   out.clear();
+  out.reserve(std::min(row.size, reserved_bytes_max));
+  const OwnedCursor cursor = open_chunks(environment_, txn_);
   for (std::uint32_t number = 0; number < row.chunk_count(); ++number) {
     const std::string name = chunk_key(row.chunk_id, number);
     MDB_val chunk = as_value(name);
     MDB_val value{};
-    const int code = mdb_get(txn_, environment_.chunks(), &chunk, &value);
+    const int code = mdb_cursor_get(cursor.get(), &chunk, &value, MDB_SET);
     if (code == MDB_NOTFOUND) return false;
     if (code != 0) die_lmdb("read a row chunk", environment_, code);
     if (!fits_in_page(name, as_view(value))) return false;
@@ -160,6 +183,7 @@ void LmdbRows::put(std::string_view key, std::string_view row) {
   const std::uint64_t key_hash = hash64(key);
   const std::uint64_t hash = hash64(row, key_hash);
   bytes_written_ += key.size() + row.size();
+  reading_.will_write(key);
 
   // Framed before the old row goes: `row` may be a view of it.
   std::uint64_t chunk_id = 0;
@@ -186,7 +210,7 @@ void LmdbRows::put(std::string_view key, std::string_view row) {
   if (code != 0) die_lmdb("write a row", environment_, code);
   position_.rows += 1;
   position_.state_hash += hash;
-  reading_.forget_assembled();
+  reading_.forget_assembled_but_last();
 }
 
 void LmdbRows::erase(std::string_view key) {
@@ -231,16 +255,16 @@ std::uint64_t LmdbRows::frame_in_chunks(std::string_view key, std::string_view r
   const bool reuses = before.chunk_count() == chunked.chunk_count();
   chunked.chunk_id = reuses ? before.chunk_id : position_.next_chunk_id++;
   ChunkCutter cutter(row, chunked);
+  const OwnedCursor cursor = open_chunks(environment_, txn_);
   for (std::uint32_t number = 0; number < chunked.chunk_count(); ++number) {
     const std::string name = chunk_key(chunked.chunk_id, number);
     MDB_val chunk = as_value(name);
     MDB_val piece{};
-    int code = reuses ? mdb_get(txn_, environment_.chunks(), &chunk, &piece) : 0;
+    int code = reuses ? mdb_cursor_get(cursor.get(), &chunk, &piece, MDB_SET) : 0;
     if (code == MDB_NOTFOUND) die_damaged(key, environment_);
     piece = as_value(reuses ? cutter.next(piece.mv_size) : cutter.next_to_append(chunk_page_room_));
     // New ids ascend, so their pieces go to the end: full pages, no search.
-    if (code == 0)
-      code = mdb_put(txn_, environment_.chunks(), &chunk, &piece, reuses ? 0 : MDB_APPEND);
+    if (code == 0) code = mdb_cursor_put(cursor.get(), &chunk, &piece, reuses ? 0 : MDB_APPEND);
     if (code != 0) die_lmdb("write a row chunk", environment_, code);
   }
   frame_chunked(framed_, key, chunked);

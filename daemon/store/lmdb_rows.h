@@ -42,6 +42,12 @@ class RowReading {
   RowFrame checked_frame(std::string_view key, std::string_view framed) const;
   /// Ends what was handed out of chunked rows.
   void forget_assembled() { assembled_.clear(); }
+  /// A command reads the row that it replaces several times, so the last one can be kept across
+  /// writes of other keys. will_write() must precede each such write.
+  void forget_assembled_but_last();
+  void will_write(std::string_view key) {
+    if (last_assembled_key_ == key) last_assembled_key_.reset();
+  }
   /// Before the end of a write transaction.
   void close_cursors();
   /// After a read transaction was renewed.
@@ -62,6 +68,7 @@ class RowReading {
   MDB_txn* txn_;
   std::vector<Cursor> cursors_;
   std::deque<std::string> assembled_;
+  std::optional<std::string> last_assembled_key_;
   std::optional<ReadAhead> read_ahead_;
 };
 

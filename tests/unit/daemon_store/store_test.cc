@@ -225,6 +225,7 @@ TEST_F(StoreTest, random_operations_agree_with_a_model_across_commits_checkpoint
     commit(index, [&](Rows& rows) {
       for (std::uint64_t i = rng.between(1, 8); i > 0; --i) {
         const std::string key = "abcd"[rng.below(4)] + std::to_string(rng.below(60));
+        ASSERT_EQ(rows.get(key), model.get(key));
         if (rng.chance(1, 3)) {
           rows.erase(key);
           model.erase(key);
@@ -233,7 +234,7 @@ TEST_F(StoreTest, random_operations_agree_with_a_model_across_commits_checkpoint
           rows.put(key, row);
           model.put(key, row);
         }
-        ASSERT_EQ(rows.get(key).has_value(), model.get(key).has_value());
+        ASSERT_EQ(rows.get(key), model.get(key));
       }
     });
     ASSERT_EQ(store->usage().rows, model.size());
