@@ -86,6 +86,8 @@ void Forwarder::forward_queued() {
     std::vector<Proposal> batch =
         proposals_.take(context_.options.forward_bytes_max, may_take_long, takes_long);
     if (batch.empty()) return;
+    proposer_.drop_cancelled(batch);
+    if (batch.empty()) continue;
     ProposeCall call;
     if (context_.leader.term() != earlier_version_in_) call.term = context_.leader.term();
     for (Proposal& proposal : batch) {

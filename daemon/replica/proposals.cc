@@ -132,6 +132,8 @@ std::vector<Proposal> Proposals::take_below(raft::Index index) {
 }
 
 std::vector<Proposal> Proposals::remove_queued(const Matches& matches) {
+  // An empty queue may still remember thousands of clients.
+  if (queue_empty()) return {};
   std::vector<Proposal> removed = queue_.remove_if(matches);
   if (std::ranges::any_of(first_, matches)) {
     for (Proposal& proposal : std::exchange(first_, {})) {

@@ -28,6 +28,8 @@ constexpr std::size_t entry_overhead_bytes = 64;
 constexpr std::uint64_t rows_in_log_max = 2 * entry_rows_max;
 /// A client with this many queued commands may not use the last quarter of the limits.
 constexpr std::size_t few_proposals = 8;
+/// Keeps the sweeps of a long queue to about 1 % of the time.
+constexpr Nanos sweep_pause_per_proposal = std::chrono::microseconds(25);
 
 Error lost_in_log() {
   return {ErrorCode::unknown_outcome,
@@ -217,7 +219,6 @@ void Proposer::flush_at_end_of_iteration() {
 
 void Proposer::flush() {
   if (context_.stopped || context_.host == nullptr) return;
-  drop_cancelled(context_.clock.boot_now());
   if (context_.leading) {
     append_queued();
   } else {
@@ -226,13 +227,34 @@ void Proposer::flush() {
 }
 
 /// A client that has given up may have written a newer value through another server since.
-void Proposer::drop_cancelled(Nanos now) {
-  const auto is_cancelled = [now](const Proposal& one) { return !one.cancellation.check(now); };
-  for (Proposal& proposal : proposals_.remove_queued(is_cancelled)) {
-    context_.metrics.cancelled.add();
-    Error error = undone_error(proposal, proposal.cancellation.check(now).error());
-    refuse(std::move(proposal), std::move(error));
+void Proposer::drop_cancelled(std::vector<Proposal>& batch) {
+  const Nanos now = context_.clock.boot_now();
+  auto end = batch.begin();
+  for (Proposal& proposal : batch) {
+    if (!proposal.cancellation.check(now)) {
+      proposals_.forget(proposal);
+      refuse_cancelled(std::move(proposal), now);
+    } else {
+      if (&*end != &proposal) *end = std::move(proposal);
+      ++end;
+    }
   }
+  batch.erase(end, batch.end());
+}
+
+void Proposer::refuse_cancelled(Proposal&& proposal, Nanos now) {
+  context_.metrics.cancelled.add();
+  Error error = undone_error(proposal, proposal.cancellation.check(now).error());
+  refuse(std::move(proposal), std::move(error));
+}
+
+/// Frees the places of those that would wait long for their turn.
+void Proposer::sweep_cancelled(Nanos now) {
+  if (now < next_sweep_) return;
+  next_sweep_ = now + sweep_pause_per_proposal * static_cast<Nanos::rep>(proposals_.queued());
+  const auto is_cancelled = [now](const Proposal& one) { return !one.cancellation.check(now); };
+  for (Proposal& proposal : proposals_.remove_queued(is_cancelled))
+    refuse_cancelled(std::move(proposal), now);
 }
 
 /// Appends the queued proposals as one entry. While a log write is in progress, proposals
@@ -242,6 +264,7 @@ void Proposer::append_queued() {
   const Nanos now = context_.clock.boot_now();
   ProposedEntry entry;
   entry.proposals = proposals_.take(command_bytes_max - entry_overhead_bytes);
+  drop_cancelled(entry.proposals);
   auto end = entry.proposals.begin();
   for (Proposal& proposal : entry.proposals) {
     // Some were queued before this server became the leader.
@@ -305,7 +328,7 @@ void Proposer::finish(Proposal&& proposal, Outcome outcome) {
 }
 
 void Proposer::expire(Nanos now) {
-  drop_cancelled(now);
+  sweep_cancelled(now);
   expire_proposals(now);
   forwarder_.expire_doubts(now);
 }

@@ -37,6 +37,8 @@ class Proposer {
 
   void flush_at_end_of_iteration();
   void flush();
+  /// Fails and removes the proposals of `batch` whose clients have given up.
+  void drop_cancelled(std::vector<Proposal>& batch);
   /// Fails the proposals that are past their deadline.
   void expire(Nanos now);
   void sample_usage(Nanos now);
@@ -74,7 +76,8 @@ class Proposer {
   bool has_room_for(const Proposal& proposal) const;
   bool may_append() const;
   void enqueue(Proposal&& proposal);
-  void drop_cancelled(Nanos now);
+  void refuse_cancelled(Proposal&& proposal, Nanos now);
+  void sweep_cancelled(Nanos now);
   void append_queued();
   void expire_proposals(Nanos now);
 
@@ -85,6 +88,7 @@ class Proposer {
   AgentOrder agent_order_;
   std::function<void(std::uint64_t)> feature_wanted_;
   bool flush_scheduled_ = false;
+  Nanos next_sweep_{};
   Nanos next_usage_sample_{};
 };
 

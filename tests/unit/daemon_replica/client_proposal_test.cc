@@ -56,6 +56,21 @@ TEST_F(ClientProposal, is_dropped_if_it_waits_beyond_its_cancellation_or_deadlin
   EXPECT_EQ(revision("a"), before + 1);
 }
 
+TEST_F(ClientProposal, is_neither_appended_nor_forwarded_if_it_expires_between_two_ticks) {
+  start();
+  const std::uint64_t before = revision("a");
+  for (const char* server : {"a", "b"}) {
+    const CancelToken token(clock.boot);
+    token.expire_after(cancel_grace);
+    clock.boot += cancel_grace;
+    const auto answer = std::make_shared<std::optional<Result<Outcome>>>();
+    loop.spawn("write", write_into(&*servers.at(server)->replica, set_key("k"), token, answer));
+    run();
+    EXPECT_EQ(answer->value().error().reason, Reason::deadline_exceeded) << server;
+  }
+  EXPECT_EQ(revision("a"), before);
+}
+
 TEST_F(ClientProposal, has_an_unknown_outcome_if_it_is_cancelled_after_a_leader_had_it) {
   start();
   lost_answers.insert("a");
