@@ -94,6 +94,7 @@ class LargeLists(unittest.TestCase):
         self.assertLess(grown, GROWTH_MAX, target)
         return answers[-1]
 
+    @unittest.skipIf("TSAN_OPTIONS" in os.environ, "ThreadSanitizer's shadow memory hides the peak")
     def test_the_peak_of_memory_is_a_fraction_of_the_list(self):
         # A new process has no freed memory that could hold the list unnoticed.
         self.server.stop()
