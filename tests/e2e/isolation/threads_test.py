@@ -142,5 +142,17 @@ class Threads(unittest.TestCase):
                          [f"/absent-{source}" for source in SOURCES])
 
 
+class FewFiles(ZooKeeperServer):
+    def command(self):
+        return ["prlimit", "--nofile=112", *super().command()]
+
+
+class FileLimit(unittest.TestCase):
+    def test_a_server_starts_with_the_threads_that_its_file_limit_allows(self):
+        with FewFiles({"performance": {"front_threads": 64}}) as server:
+            self.assertRegex(server.get("/metrics").text(), r"(?m)^conclave_front_threads 4$")
+            self.assertIn("using 4 front threads instead of 64", server.log_path.read_text())
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -8,6 +8,7 @@
 #include "base/core/assert.h"
 #include "base/run/log.h"
 #include "base/run/loop_thread.h"
+#include "base/run/metrics/process_usage.h"
 #include "base/run/random.h"
 #include "base/run/run_on.h"
 #include "base/run/run_together.h"
@@ -33,10 +34,23 @@ constexpr Nanos zookeeper_drain_max = std::chrono::seconds(1);
 constexpr Nanos quota_recount_period = std::chrono::seconds(1);
 /// Recounting takes at most a twentieth of the main loop's time.
 constexpr int quota_rest_per_work = 20;
+/// What a server needs to start, and what each front thread adds, with room for a few clients.
+constexpr double server_descriptors = 64;
+constexpr double front_descriptors = 12;
 
 std::int64_t front_threads_of(const AgentConfig& config) {
-  if (config.front_threads >= 0) return config.front_threads;
-  return default_front_threads(core_limit(cores_by_affinity()), memory_limit());
+  const std::int64_t wanted =
+      config.front_threads >= 0
+          ? config.front_threads
+          : default_front_threads(core_limit(cores_by_affinity()), memory_limit());
+  const double room = (process_usage().descriptors_max - server_descriptors) / front_descriptors;
+  const auto fitting =
+      static_cast<std::int64_t>(std::clamp(room, 0.0, static_cast<double>(wanted)));
+  if (fitting < wanted) {
+    log_warn("agent", "using {} front threads instead of {}: raise the open file limit (ulimit -n)",
+             fitting, wanted);
+  }
+  return fitting;
 }
 
 Task<bool> stop_front(Front* front, Nanos grace) {
