@@ -91,6 +91,7 @@ std::vector<StoredSnapshot> snapshots_in(std::span<const api::StoredObject> obje
     snapshot.is_complete |= file == manifest_name;
     snapshot.is_encrypted |= file.ends_with(encrypted_suffix);
     snapshot.bytes += object.size;
+    snapshot.part_bytes += file == manifest_name ? 0 : object.size;
     snapshot.objects.push_back(object.name);
   }
   return snapshots;

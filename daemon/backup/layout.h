@@ -44,6 +44,7 @@ struct StoredSnapshot {
   bool is_complete = false;  ///< It has its manifest, which is written last.
   bool is_encrypted = false;
   std::uint64_t bytes = 0;
+  std::uint64_t part_bytes = 0;           ///< Without the manifest.
   std::vector<std::string> objects = {};  ///< The manifest first.
 
   std::string folder() const;  ///< Ends in a slash.

@@ -52,9 +52,15 @@ Result<std::optional<Reach>> Repository::latest() {
 Result<void> Repository::check_parts(const StoredSnapshot& snapshot) {
   CONCLAVE_TRY_ASSIGN(const Manifest manifest, get_manifest(snapshot));
   const std::size_t listed = snapshot.objects.size() - 1;
-  if (listed == manifest.parts.size()) return {};
+  if (listed != manifest.parts.size()) {
+    return damaged(snapshot.folder(),
+                   fmt::format("it has {} of {} parts", listed, manifest.parts.size()));
+  }
+  std::uint64_t bytes = 0;
+  for (const ManifestPart& part : manifest.parts) bytes += part.bytes;
+  if (snapshot.part_bytes == bytes) return {};
   return damaged(snapshot.folder(),
-                 fmt::format("it has {} of {} parts", listed, manifest.parts.size()));
+                 fmt::format("its parts have {} bytes instead of {}", snapshot.part_bytes, bytes));
 }
 
 Result<std::string> Repository::as_stored(std::string plain) const {

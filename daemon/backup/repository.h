@@ -39,9 +39,9 @@ class Repository {
   bool decrypts() const { return !keys_.private_keys.empty(); }
 
   Result<Inventory> inventory();
-  /// How far the newest snapshot can be carried; nullopt if there is none, or it has lost a part.
+  /// How far the newest snapshot can be carried; nullopt if there is none, or check_parts() fails.
   Result<std::optional<Reach>> latest();
-  /// Whether the listing had all parts that the manifest names. It does not read them.
+  /// Whether the listed parts have the manifest's number and size. It does not read them.
   Result<void> check_parts(const StoredSnapshot& snapshot);
 
   /// Sets the incremental backup's checksum.
