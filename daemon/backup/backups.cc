@@ -138,12 +138,19 @@ Nanos Backups::tick() {
 }
 
 Task<JobResult> Backups::apply_configuration() {
-  if (configured_.destination.empty() ||
-      configured_ == with_plain_secret(stored_state().schedule, parts_.seal)) {
-    co_return JobResult();
+  if (configured_.destination.empty()) co_return JobResult();
+  const api::BackupSchedule stored = with_plain_secret(stored_state().schedule, parts_.seal);
+  api::BackupSchedule wanted = configured_;
+  // Otherwise the election of one server with an incomplete block would end encryption.
+  if (wanted.public_key.empty()) wanted.public_key = stored.public_key;
+  if (wanted == stored && wanted != configured_) {
+    co_return fail(ErrorCode::conflict,
+                   "this server's backup block has no public_key_file, so backups stay encrypted "
+                   "for the present key: add it, or end encryption as docs/backups.md says");
   }
+  if (wanted == stored) co_return JobResult();
   constexpr std::string_view complaint = "cannot apply the configured schedule yet";
-  const auto schedule = with_sealed_secret(configured_, parts_.seal);
+  const auto schedule = with_sealed_secret(std::move(wanted), parts_.seal);
   if (!schedule) co_return fail(complaint, schedule.error());
   Command command{.body = ChangeBackups{.schedule = *schedule}, .request_id = {}};
   const auto outcome = co_await parts_.replica.propose_as_leader(std::move(command));

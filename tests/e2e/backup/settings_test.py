@@ -7,7 +7,7 @@ import os
 import pathlib
 import unittest
 
-from backed_up import BACKUP, BackupTest, holders_of, snapshots_in
+from backed_up import BACKUP, BackupTest, holders_of, make_key, snapshots_in
 from closed_server import MANAGER, ClosedServer
 from destinations import Directory, MockS3
 from server_process import ServerProcess
@@ -106,6 +106,22 @@ class Settings(BackupTest):
         self.snapshot()
         self.assertEqual(len(snapshots_in(other)), 2)
         self.assertFalse(self.must("DELETE", BACKUP).json()["Enabled"])
+
+    def test_a_block_without_the_key_does_not_end_encryption(self):
+        self.addCleanup(self.configure)
+        _, public = make_key(self.scratch / "key")
+        self.configure(destination=self.directory.destination, public_key_file=public)
+        self.soon(lambda: snapshots_in(self.directory), "the configuration is ignored")
+        self.configure(destination=self.directory.destination, retain=5)
+        self.soon(lambda: self.report()["Schedule"]["Retain"] == 5, "the other settings are lost")
+        self.soon(lambda: "no public_key_file" in self.server.log(), "the difference is not logged")
+        self.snapshot()
+        for name in self.directory:
+            self.assertRegex(name, r"\.cms$|/manifest\.json$")
+        self.configure()
+        self.soon(lambda: not self.report()["FromConfiguration"], "the block is still in force")
+        self.conclave("backup", "schedule", "-public-key=")
+        self.assertNotIn("PublicKey", self.report()["Schedule"])
 
     def test_a_directory_that_lacks_the_latest_backups_is_not_taken_for_them(self):
         """As on a server whose own directory ends where another server took over."""
