@@ -284,7 +284,8 @@ Task<Result<void>> BackupRunner::make_snapshot(SharedAssignment assignment) {
       parts_.clock,
       SnapshotJob::Order{
           .snapshot = snapshot,
-          .retention = {state.schedule.retain, assignment->timing.max_age},
+          .retention = {state.schedule.retain, assignment->timing.max_age,
+                        assignment->timing.interval},
           .now = std::min(snapshot.time, log_.last_time() + assignment->timing.interval),
           .path = parts_.snapshots.new_path(),
           .configuration = raft::encode_configuration(parts_.raft.configuration()),

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/core/assert.h"
@@ -24,6 +25,20 @@ std::string gap_after(const Reach& reach, const Inventory& inventory) {
                        inventory.snapshots.back().position > reach.position;
   if (!goes_on) return {};
   return fmt::format("the changes after log entry {} are missing", reach.position.index);
+}
+
+/// Whether `snapshot` is needed to reach back as far as the schedule promises. `kept` are newer,
+/// and the newest is first. `older` are all before it, the oldest first.
+bool spans_schedule(const StoredSnapshot& snapshot, std::span<const StoredSnapshot> kept,
+                    std::span<const StoredSnapshot> older, const Retention& retention) {
+  if (retention.interval == Nanos{}) return false;
+  const Nanos::rep spanned = (kept.front().time - kept.back().time) / retention.interval;
+  if (std::cmp_greater_equal(spanned + 1, retention.count)) return false;
+  // Intervals are fixed periods of the clock, so that each pruning chooses the same snapshots.
+  const auto before = std::find_if(older.rbegin(), older.rend(),
+                                   [](const StoredSnapshot& one) { return one.is_complete; });
+  return before == older.rend() ||
+         before->time / retention.interval != snapshot.time / retention.interval;
 }
 
 }  // namespace
@@ -86,7 +101,10 @@ Pruning plan_pruning(std::vector<StoredSnapshot> snapshots, Retention retention,
     std::uint64_t& of_its_kind = one->fills_gap ? for_gaps : regular;
     const bool is_too_old = retention.max_age != Nanos{} && now - one->time > retention.max_age;
     const bool has_room = regular < retention.count && of_its_kind < retention.count;
-    const bool is_kept = plan.kept.empty() || (one->is_complete && has_room && !is_too_old);
+    const std::span older(snapshots.begin(), std::prev(one.base()));
+    const bool is_kept =
+        plan.kept.empty() || (one->is_complete && !is_too_old &&
+                              (has_room || spans_schedule(*one, plan.kept, older, retention)));
     of_its_kind += is_kept ? 1 : 0;
     (is_kept ? plan.kept : plan.expired).push_back(std::move(*one));
   }

@@ -48,6 +48,9 @@ std::vector<Window> windows_of(const Inventory& inventory);
 struct Retention {
   std::uint64_t count = 1;
   Nanos max_age{};  ///< Zero = no limit.
+  /// Of the schedule. `count` snapshots at this distance span the time that must stay restorable,
+  /// however many others are requested. For that, the first snapshot of each interval is kept too.
+  Nanos interval{};
 };
 /// Splits `snapshots` (oldest first, complete or not). The newest complete one is always kept, and
 /// incomplete ones after it are in neither list, because a server may be writing them.

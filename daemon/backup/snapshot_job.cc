@@ -55,7 +55,8 @@ Result<std::uint64_t> SnapshotJob::run(Repository& repository, GenerationStore::
   // After a failure the count still applies, since it may have been lowered to make room. The age
   // does not: it would leave only the newest snapshot.
   begin(Phase::pruning, 0);
-  const Retention retention = stored ? order_.retention : Retention{order_.retention.count};
+  Retention retention = order_.retention;
+  if (!stored) retention.max_age = {};
   const Result<void> pruned = repository.prune(retention, order_.now);
   if (stored && !pruned) prune_error_ = "cannot delete old backups: " + pruned.error().message;
   return stored;

@@ -130,6 +130,17 @@ class Destination(BackupTest):
         self.assertIn("no snapshot can be restored", printed)
         self.assertNotIn("Restorable", printed)
 
+    def test_a_truncated_snapshot_is_replaced(self):
+        self.write("n", "kept")
+        first = self.schedule(self.directory)
+        part = parts_of(self.directory, first)[0]
+        self.directory[part] = self.directory[part][:-1]
+        self.soon(lambda: len(snapshots_in(self.directory)) == 2, "no snapshot replaces it")
+        self.stop_backups()
+        self.assertIn("bytes instead of",
+                      self.conclave("backup", "list", "-from", self.directory.destination))
+        self.assert_restores(self.directory, "n", "kept")
+
     def test_only_the_private_key_opens_encrypted_backups(self):
         (old_key, old_public), (key, public) = (make_key(self.scratch / name) for name in "ab")
         self.write("n", "in the snapshot")
@@ -159,18 +170,23 @@ class Destination(BackupTest):
         self.schedule(self.directory, Retain=2)
         forgotten = self.ship("n", "forgotten")
         self.ship("n", "superseded")
-        older = self.snapshot()
+        requested = [self.snapshot() for _ in range(4)]
+        # The first snapshot stays too, and another if an interval of the clock has just begun.
+        self.assertIn(len(snapshots_in(self.directory)), (3, 4))
+        self.assertEqual(snapshots_in(self.directory)[-2:], requested[-2:])
+        self.restore(self.directory, "-dry-run", "-to", forgotten)
+
+        self.schedule(self.directory, Retain=1)
+        only = self.snapshot()
         kept = self.ship("n", "kept")
-        newer = self.snapshot()
         self.soon(lambda: not holders_of("forgotten", self.directory.items()), "nothing is pruned")
-        self.assertEqual(snapshots_in(self.directory), [older, newer])
-        self.assertEqual(len([name for name in self.directory if "/snapshots/" in name]), 4)
+        self.assertEqual(snapshots_in(self.directory), [only])
+        self.assertEqual(len([name for name in self.directory if "/snapshots/" in name]), 2)
         self.restore(self.directory, "-dry-run", "-to", forgotten, code=1)
         self.restore(self.directory, "-dry-run", "-to", kept)
 
         self.schedule(self.directory, Interval="1s", MaxAge="1s")
-        self.soon(lambda: not {older, newer} & set(snapshots_in(self.directory)),
-                  "old snapshots stay")
+        self.soon(lambda: only not in snapshots_in(self.directory), "old snapshots stay")
         self.write("n", "last")
         self.stop_backups()
         self.assert_restores(self.directory, "n", "last")  # The newest is never too old.

@@ -112,6 +112,23 @@ TEST(Retention, snapshots_for_gaps_do_not_push_out_scheduled_ones) {
   EXPECT_EQ(indexes_of(plan.kept), (Indexes{2, 3, 5, 6}));
 }
 
+TEST(Retention, spans_the_scheduled_time_with_few_snapshots_however_many_are_requested) {
+  constexpr int interval = 10;
+  for (int count = 1; count <= 5; ++count) {
+    const Retention retention{static_cast<std::uint64_t>(count), {}, seconds(interval)};
+    for (int distance = 1; distance <= interval; ++distance) {
+      std::vector<StoredSnapshot> kept;
+      for (int now = 1; now < 30 * interval; now += distance) {
+        kept.push_back(snapshot_at(now));
+        kept = plan_pruning(kept, retention, seconds(now)).kept;
+        ASSERT_LE(kept.front().time, seconds(std::max(1, now - (count - 1) * interval)));
+        ASSERT_GT(kept.front().time, seconds(now - (count + 1) * interval));
+        ASSERT_LE(std::ssize(kept), distance == interval ? count : 2 * count);
+      }
+    }
+  }
+}
+
 TEST(Retention, keeps_the_incrementals_that_add_changes_or_time) {
   StoredIncremental idle = incremental_of(10, 10);
   EXPECT_TRUE(is_before(idle, snapshot_at(10)));
