@@ -5,6 +5,7 @@ CONCLAVE_LIST_KEYS=200000 sets another number of keys.
 """
 
 import base64
+import concurrent.futures
 import gzip
 import http.client
 import json
@@ -57,22 +58,19 @@ class LargeLists(unittest.TestCase):
     def tearDownClass(cls):
         cls.server.close()
 
-    def memory(self):
-        """Returns the sizes in the server's /proc/PID/status, in bytes."""
-        status = pathlib.Path(f"/proc/{self.server.process.pid}/status").read_text()
-        return {name: int(size) * 1024 for name, size in re.findall(r"(\w+):\s+(\d+) kB", status)}
-
     def anonymous_bytes(self):
-        return self.memory()["RssAnon"]
+        status = pathlib.Path(f"/proc/{self.server.process.pid}/status").read_text()
+        return int(re.search(r"RssAnon:\s+(\d+) kB", status)[1]) * 1024
 
     def peak_while_listing(self, target):
-        """Returns the peak of anonymous memory and the size of the response. The kernel's peak
-        includes the mapped pages of the state, so a first request maps all that the list needs."""
-        self.list(target)
-        pathlib.Path(f"/proc/{self.server.process.pid}/clear_refs").write_text("5")  # Resets VmHWM.
-        size = len(self.list(target).body)
-        memory = self.memory()
-        return memory["VmHWM"] - memory["RssFile"] - memory["RssShmem"], size
+        """Returns the peak of anonymous memory and the size of the response. It takes samples,
+        because the kernel's own peak includes mapped pages, which it may evict at any time."""
+        peak = self.anonymous_bytes()
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            listing = pool.submit(self.list, target)
+            while concurrent.futures.wait([listing], 0.001).not_done:
+                peak = max(peak, self.anonymous_bytes())
+        return peak, len(listing.result().body)
 
     def list(self, target, **kwargs):
         """Repeats while the answer is 503: on a very busy machine a list can take too long."""
