@@ -18,18 +18,21 @@ def crc32c(data):
     return crc ^ 0xFFFFFFFF
 
 
-def state_file(server):
-    assert not server.is_running()
+def state_file(server, may_run=False):
+    assert may_run or not server.is_running()
     (path,) = pathlib.Path(server.data_dir, "state").glob("*/data.mdb")
     return path
 
 
 def flip_byte(server, text):
-    """Flips one bit wherever the file has these bytes. No checksum is adjusted."""
-    path = state_file(server)
-    data = path.read_bytes()
-    assert text in data
-    path.write_bytes(data.replace(text, bytes([text[0] ^ 1]) + text[1:]))
+    """Flips one bit wherever the file has these bytes. No checksum is adjusted. An idle server may
+    be running."""
+    with state_file(server, may_run=True).open("r+b", buffering=0) as file:
+        places = [found.start() for found in re.finditer(re.escape(text), file.read())]
+        assert places
+        for place in places:
+            file.seek(place)
+            file.write(bytes([text[0] ^ 1]))
 
 
 def damage_rows(server, *row_keys):

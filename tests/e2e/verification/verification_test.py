@@ -98,8 +98,7 @@ class Verification(unittest.TestCase):
         return self.ask(server, "GET", f"/v1/kv/{key}?raw&stale").body
 
     def store(self, key, value):
-        # The count of the state reads the first key. If that one were damaged, its server would
-        # request a verification by itself, ahead of the test's.
+        # The count of rows reads the first key, so that one is never the damaged one.
         for name, body in (("0", b"first"), (key, value)):
             self.soon(lambda name=name, body=body: self.ask(
                 self.cluster.any_running(), "PUT", f"/v1/kv/{name}", body).status == 200,
@@ -131,6 +130,19 @@ class Verification(unittest.TestCase):
         server.start(wait=False)
         self.wait_until_whole()
 
+    def verdict_on_damage(self, server, text, asked):
+        """A server counts its keys when it starts. So it meets the damage, and requests a
+        verification by itself. Returns that report as `asked` has it."""
+        def number(report):
+            return (report["Last"] or {}).get("Number", 0)
+
+        def concluded():
+            report = self.status(asked)
+            return number(report) > before and report
+        before = max(number(self.status(one)) for one in self.cluster.running())
+        self.edit(server, flip_byte, text)
+        return self.soon(concluded, "the damage causes no verification")
+
     def expect_healed(self, server, key, value):
         """Returns the reason that is kept with the evidence."""
         self.soon(lambda: evidence(server), "no evidence is kept")
@@ -152,8 +164,7 @@ class Healing(Verification):
             self.assertIn("All 3 servers have the same state.",
                           self.command(follower, "operator", "verify"))
 
-            self.edit(follower, flip_byte, large[3000:3016])
-            report = self.verify(self.cluster.leader(), 2)
+            report = self.verdict_on_damage(follower, large[3000:3016], self.cluster.leader())
             self.assertEqual(report["Last"]["Result"], "differed")
             self.assertEqual(sorted(statuses(report).values()), ["agrees", "agrees", "differs"])
             self.assertIn({"Table": "kv", "From": "cold/large", "To": "", "Damaged": True,
@@ -183,20 +194,27 @@ class Healing(Verification):
     def test_damage_that_a_read_or_a_snapshot_meets_is_healed(self):
         self.begin(Cluster(3, CONFIG))
         first, second, _ = self.cluster.members
-        self.store("a", b"value of a")
-        self.edit(second, flip_byte, b"value of a")
+        # A large value has pages of its own, which no other write copies.
+        marker = b"<marker>"
+        large = b"x" * 9_000 + marker + b"x" * 9_000
+        self.store("a", large)
+        # The restart puts the row into the file. It is damaged just before the read, because the
+        # server's own count of its keys would otherwise meet the damage first.
+        self.edit(second, lambda _: None)
         first.stop()
+        flip_byte(second, marker)
         with self.assertRaises(OSError):
             self.value(second, "a")
         self.soon(lambda: "waits until the other servers elect" in second.log(), "no wait")
         self.assertFalse(evidence(second), "the others have no majority")
         first.start(wait=False)
-        self.assertIn("checksum mismatch", self.expect_healed(second, "a", b"value of a"))
+        self.assertIn("checksum mismatch", self.expect_healed(second, "a", large))
 
         # The snapshot fails, and the server asks for a verification.
-        self.edit(first, flip_byte, b"value of a")
+        self.edit(first, lambda _: None)
+        flip_byte(first, marker)
         self.assertIn("damaged row", first.get("/v1/snapshot?stale").text())
-        self.assertRegex(self.expect_healed(first, "a", b"value of a"), r"verification \d+ found")
+        self.assertRegex(self.expect_healed(first, "a", large), r"verification \d+ found")
 
     def test_without_an_agreeing_majority_no_server_gives_up_its_data(self):
         self.begin(Cluster(3, CONFIG))
@@ -261,8 +279,7 @@ class SmallClusters(Verification):
         replica = self.cluster.add("replica", {"read_replica": True}).start(wait=False)
         self.wait_until_whole()
         self.store("a", b"value of a")
-        self.edit(replica, flip_byte, b"value of a")
-        self.assertEqual(statuses(self.verify(voter, 2)),
+        self.assertEqual(statuses(self.verdict_on_damage(replica, b"value of a", voter)),
                          {voter.node: "agrees", "replica": "differs"})
         self.expect_healed(replica, "a", b"value of a")
 
