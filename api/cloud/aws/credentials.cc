@@ -1,13 +1,14 @@
 #include "api/cloud/aws/credentials.h"
 
 #include <fmt/format.h>
-#include <ranges>
 
+#include "api/cloud/aws/profile.h"
 #include "api/cloud/aws/query.h"
 #include "api/codec/json_path.h"
 #include "base/core/text.h"
 #include "base/run/environment.h"
 #include "base/run/file.h"
+#include "base/run/process.h"
 
 namespace conclave::api::aws {
 namespace {
@@ -15,6 +16,9 @@ namespace {
 /// Metadata services are local: they answer at once, or not at all.
 constexpr Nanos metadata_timeout = std::chrono::seconds(2);
 constexpr std::size_t credentials_bytes_max = 1 << 20;
+constexpr Nanos credential_process_max = std::chrono::seconds(30);
+/// Profiles may name each other as their source.
+constexpr int source_profiles_max = 5;
 
 std::string variable_or(const std::string& name, std::string otherwise) {
   std::string value = variable(name);
@@ -45,7 +49,10 @@ Task<Result<std::string>> ask_instance(Loop* loop, std::string path) {
   if (equal_ignoring_case(variable("AWS_EC2_METADATA_DISABLED"), "true")) {
     co_return fail(ErrorCode::failed, "AWS_EC2_METADATA_DISABLED is set");
   }
-  std::string base = variable_or("AWS_EC2_METADATA_SERVICE_ENDPOINT", "http://169.254.169.254");
+  const bool is_ipv6 =
+      equal_ignoring_case(variable("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE"), "IPv6");
+  std::string base = variable_or("AWS_EC2_METADATA_SERVICE_ENDPOINT",
+                                 is_ipv6 ? "http://[fd00:ec2::254]" : "http://169.254.169.254");
   while (base.ends_with('/')) base.pop_back();
   std::vector<Header> headers = {{"X-aws-ec2-metadata-token-ttl-seconds", "60"}};
   const auto session = co_await ask_metadata(loop, "PUT", base + "/latest/api/token", headers);
@@ -54,11 +61,11 @@ Task<Result<std::string>> ask_instance(Loop* loop, std::string path) {
   co_return co_await ask_metadata(loop, "GET", base + "/latest/meta-data/" + path, headers);
 }
 
-Result<Credentials> from_json(const Result<std::string>& text) {
+Result<Credentials> from_json(const Result<std::string>& text, std::string_view token = "Token") {
   if (!text) return std::unexpected(text.error());
   const JsonValue document = parse_json(*text).value_or(JsonValue());
   Credentials found{text_at(document, {"AccessKeyId"}), text_at(document, {"SecretAccessKey"}),
-                    text_at(document, {"Token"})};
+                    text_at(document, {token})};
   if (found.access_key_id.empty()) return fail(ErrorCode::failed, "the response has no key");
   return found;
 }
@@ -70,64 +77,39 @@ Task<Result<Credentials>> from_environment(Loop*, std::string) {
                         variable("AWS_SESSION_TOKEN")};
 }
 
-Task<Result<Credentials>> from_web_identity(Loop* loop, std::string region) {
-  const std::string path = variable("AWS_WEB_IDENTITY_TOKEN_FILE");
-  if (path.empty()) co_return Credentials{};
-  CONCLAVE_CO_TRY_ASSIGN(const auto token, read_token(path));
-  Query query{.scope = {"sts", std::move(region)},
-              .form = {{"Action", "AssumeRoleWithWebIdentity"},
-                       {"Version", "2011-06-15"},
-                       {"RoleArn", variable("AWS_ROLE_ARN")},
-                       {"RoleSessionName", variable_or("AWS_ROLE_SESSION_NAME", "conclave")},
-                       {"WebIdentityToken", token}}};
+struct Role {
+  std::string arn;
+  std::string session_name;
+};
+
+/// Asks the STS of this host's region, which a private network may have the only route to.
+Task<Result<Credentials>> assume_role(Loop* loop, Query query, std::string action, Role role) {
+  if (std::string own = configured_region(); !own.empty()) query.scope.region = std::move(own);
+  query.form.insert(
+      query.form.begin(),
+      {{"Action", action},
+       {"Version", "2011-06-15"},
+       {"RoleArn", role.arn},
+       {"RoleSessionName", role.session_name.empty() ? "conclave" : role.session_name}});
   CONCLAVE_CO_TRY_ASSIGN(const auto root, co_await call(loop, std::move(query)));
-  const auto given = root.get_child_optional("AssumeRoleWithWebIdentityResult.Credentials");
+  const auto given = root.get_child_optional(action + "Result.Credentials");
   if (!given) co_return fail(ErrorCode::failed, "the response has no key");
   co_return Credentials{given->get("AccessKeyId", ""), given->get("SecretAccessKey", ""),
                         given->get("SessionToken", "")};
 }
 
-/// Removes a trailing comment and quotes, as AWS's SDK for Go does. Keys contain neither.
-std::string_view profile_value(std::string_view text) {
-  for (const std::string_view comment : {" #", " ;", "\t#", "\t;"}) {
-    text = text.substr(0, text.find(comment));
-  }
-  text = trim_spaces(text);
-  const bool is_quoted = text.size() >= 2 && text.front() == text.back() &&
-                         (text.front() == '"' || text.front() == '\'');
-  return is_quoted ? text.substr(1, text.size() - 2) : text;
+Task<Result<Credentials>> from_token_file(Loop* loop, std::string region, std::string path,
+                                          Role role) {
+  if (path.empty()) co_return Credentials{};
+  CONCLAVE_CO_TRY_ASSIGN(const auto token, read_token(path));
+  Query query{.scope = {"sts", std::move(region)}, .form = {{"WebIdentityToken", token}}};
+  co_return co_await assume_role(loop, std::move(query), "AssumeRoleWithWebIdentity",
+                                 std::move(role));
 }
 
-/// Not by an INI parser, which would refuse the nested settings that other profiles may have.
-Credentials read_profile(std::string_view text, const std::string& profile) {
-  Credentials found;
-  bool is_inside = false;
-  for (const auto piece : std::views::split(text, '\n')) {
-    const std::string_view line = trim_spaces(std::string_view(piece));
-    if (line.starts_with('['))
-      is_inside = trim_spaces(line.substr(1, line.find(']') - 1)) == profile;
-    const std::size_t equals = line.find('=');
-    if (!is_inside || equals == line.npos) continue;
-    const std::string name = to_lower_ascii(trim_spaces(line.substr(0, equals)));
-    const std::string_view value = profile_value(line.substr(equals + 1));
-    if (name == "aws_access_key_id") found.access_key_id = value;
-    if (name == "aws_secret_access_key") found.secret_access_key = value;
-    if (name == "aws_session_token") found.session_token = value;
-  }
-  return found;
-}
-
-Task<Result<Credentials>> from_file(Loop*, std::string) {
-  const std::string path =
-      variable_or("AWS_SHARED_CREDENTIALS_FILE", variable("HOME") + "/.aws/credentials");
-  const bool is_chosen =
-      !variable("AWS_PROFILE").empty() || !variable("AWS_SHARED_CREDENTIALS_FILE").empty();
-  const auto text = read_file(path, credentials_bytes_max);
-  if (!text && is_chosen) co_return std::unexpected(text.error());
-  const std::string profile = variable_or("AWS_PROFILE", "default");
-  Credentials found = read_profile(text.value_or(""), profile);
-  if (!is_chosen || !found.access_key_id.empty()) co_return found;
-  co_return refuse(fmt::format("{} has no aws_access_key_id in [{}]", path, profile));
+Task<Result<Credentials>> from_web_identity(Loop* loop, std::string region) {
+  return from_token_file(loop, std::move(region), variable("AWS_WEB_IDENTITY_TOKEN_FILE"),
+                         {variable("AWS_ROLE_ARN"), variable("AWS_ROLE_SESSION_NAME")});
 }
 
 Task<Result<Credentials>> from_container(Loop* loop, std::string) {
@@ -148,6 +130,77 @@ Task<Result<Credentials>> from_instance(Loop* loop, std::string) {
   const std::string path = "iam/security-credentials/";
   CONCLAVE_CO_TRY_ASSIGN(const auto role, co_await ask_instance(loop, path));
   co_return from_json(co_await ask_instance(loop, path + role));
+}
+
+/// The output has secrets, so no error repeats it.
+Task<Result<Credentials>> from_process(Loop* loop, std::string command) {
+  ProcessOptions options{.argv = {"/bin/sh", "-c", std::move(command)},
+                         .capture_errors = false,
+                         .output_max = credentials_bytes_max,
+                         .timeout = credential_process_max};
+  CONCLAVE_CO_TRY_ASSIGN(const auto ended, co_await run_process(*loop, std::move(options)));
+  if (ended.timed_out) co_return fail(ErrorCode::failed, "credential_process has timed out");
+  if (ended.exit_code == 0) co_return from_json(ended.output, "SessionToken");
+  co_return fail(ErrorCode::failed,
+                 fmt::format("credential_process has exit status {}", ended.exit_code));
+}
+
+/// The keys that the profile has itself; empty if it has none.
+Task<Result<Credentials>> from_own_keys(Loop* loop, Profile profile) {
+  if (!profile["aws_access_key_id"].empty()) {
+    co_return Credentials{profile["aws_access_key_id"], profile["aws_secret_access_key"],
+                          profile["aws_session_token"]};
+  }
+  if (!profile["credential_process"].empty())
+    co_return co_await from_process(loop, profile["credential_process"]);
+  if (profile["sso_session"].empty() && profile["sso_start_url"].empty()) co_return Credentials{};
+  co_return refuse(fmt::format(
+      "the profile {0} uses SSO: use another one with `credential_process = aws configure "
+      "export-credentials --profile {0}`",
+      profile.name));
+}
+
+Task<Result<Credentials>> from_credential_source(Loop* loop, std::string source) {
+  if (source == "Environment") co_return co_await from_environment(loop, {});
+  if (source == "EcsContainer") co_return co_await from_container(loop, {});
+  if (source == "Ec2InstanceMetadata") co_return co_await from_instance(loop, {});
+  co_return Credentials{};
+}
+
+Task<Result<Credentials>> from_profile(Loop* loop, std::string region, Profile profile, int depth) {
+  Role role{profile["role_arn"], profile["role_session_name"]};
+  if (role.arn.empty()) co_return co_await from_own_keys(loop, std::move(profile));
+  if (std::string path = profile["web_identity_token_file"]; !path.empty())
+    co_return co_await from_token_file(loop, std::move(region), std::move(path), std::move(role));
+  Result<Credentials> source;
+  if (const std::string name = profile["source_profile"]; name.empty()) {
+    source = co_await from_credential_source(loop, profile["credential_source"]);
+  } else if (name == profile.name) {
+    source = co_await from_own_keys(loop, profile);
+  } else if (depth < source_profiles_max) {
+    CONCLAVE_CO_TRY_ASSIGN(auto other, read_profile(name));
+    source = co_await from_profile(loop, region, std::move(other), depth + 1);
+  }
+  if (!source) co_return source;
+  if (source->access_key_id.empty())
+    co_return refuse(
+        fmt::format("the profile {} has no credentials to assume its role", profile.name));
+  Query query{.scope = {"sts", std::move(region)}, .credentials = std::move(*source)};
+  if (!profile["external_id"].empty())
+    query.form.emplace_back("ExternalId", profile["external_id"]);
+  co_return co_await assume_role(loop, std::move(query), "AssumeRole", std::move(role));
+}
+
+/// A profile that only has settings, such as a region, leaves the credentials to later sources.
+Task<Result<Credentials>> from_file(Loop* loop, std::string region) {
+  CONCLAVE_CO_TRY_ASSIGN(const auto profile, read_profile(chosen_profile()));
+  auto found = co_await from_profile(loop, std::move(region), profile, 0);
+  const bool is_chosen =
+      !variable("AWS_PROFILE").empty() || !variable("AWS_SHARED_CREDENTIALS_FILE").empty();
+  if (!found || !found->access_key_id.empty() || !is_chosen || profile.is_configured)
+    co_return found;
+  co_return refuse(
+      fmt::format("{} has no aws_access_key_id in [{}]", profile.credentials_path, profile.name));
 }
 
 struct CredentialSource {
@@ -176,7 +229,7 @@ Task<Result<Credentials>> find_credentials(Loop* loop, std::string region) {
 }
 
 Task<Result<std::string>> find_region(Loop* loop) {
-  const std::string given = variable_or("AWS_REGION", variable("AWS_DEFAULT_REGION"));
+  const std::string given = configured_region();
   if (!given.empty()) co_return given;
   auto region = co_await ask_instance(loop, "placement/region");
   if (!region) co_return fail("no region is set, and this instance's is unknown", region.error());

@@ -9,12 +9,12 @@
 
 namespace conclave::api::aws {
 
-/// Takes the first source that is configured: the environment, a web identity token, the shared
-/// credentials file, the container's role (ECS, EKS Pod Identity), the instance's role. Errors
+/// Takes the first source that is configured: the environment, a web identity token, the profile
+/// in the shared files, the container's role (ECS, EKS Pod Identity), the instance's role. Errors
 /// never contain a secret. Runs on `loop`.
 Task<Result<Credentials>> find_credentials(Loop* loop, std::string region);
 
-/// AWS_REGION, AWS_DEFAULT_REGION, or the region of this instance.
+/// configured_region() of profile.h, or the region of this instance.
 Task<Result<std::string>> find_region(Loop* loop);
 
 }  // namespace conclave::api::aws

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <boost/algorithm/string/replace.hpp>
 
+#include "api/cloud/aws/profile.h"
 #include "api/http/target.h"
 #include "base/run/clock.h"
 #include "base/run/environment.h"
@@ -17,6 +18,8 @@ std::string endpoint_of(const Query& query) {
   for (const std::string& given : {query.endpoint, variable(own), variable("AWS_ENDPOINT_URL")}) {
     if (!given.empty()) return given.contains("://") ? given : "https://" + given;
   }
+  if (uses_dual_stack() && !region.starts_with("cn-"))
+    return fmt::format("https://{}.{}.api.aws", service, region);
   return fmt::format("https://{}.{}.amazonaws.com{}", service, region,
                      region.starts_with("cn-") ? ".cn" : "");
 }
@@ -38,6 +41,7 @@ Task<Result<Xml>> call(Loop* loop, Query query) {
   request.method = "POST";
   request.url = endpoint_of(query);
   request.proxies = proxies_of_environment();
+  request.tls = std::make_shared<TlsContext>(TlsOptions{.ca_file = configured_ca_file()});
   request.headers = {{"Content-Type", "application/x-www-form-urlencoded"}};
   for (const auto& [name, value] : query.form) {
     request.body += (request.body.empty() ? "" : "&") + name + "=" + percent_encode(value);

@@ -65,14 +65,25 @@ Result<void> set_s3_parameter(S3Destination& s3, std::string_view name, const st
   } else if (name == "path_style") {
     s3.path_style = parse_bool(value);
     if (!s3.path_style) return refuse("path_style must be true or false");
+  } else if (name == "sse") {
+    if (value != "AES256" && value != "aws:kms" && value != "aws:kms:dsse")
+      return refuse("sse must be AES256, aws:kms or aws:kms:dsse");
+    s3.sse = value;
+  } else if (name == "sse_kms_key_id") {
+    if (!is_made_of(value, ":/-_"))
+      return refuse("sse_kms_key_id must be the ID, alias or ARN of a key");
+    s3.sse_kms_key_id = value;
+  } else if (name == "storage_class") {
+    if (!is_made_of(value, "_")) return refuse("storage_class must be a name such as STANDARD_IA");
+    s3.storage_class = value;
   } else {
     const std::string lower = to_lower_ascii(name);
     for (const std::string_view word : {"key", "secret", "token", "password", "credential"}) {
       if (lower.contains(word)) return refuse(std::string(credentials_refused));
     }
     return refuse(fmt::format(
-        "the destination has the unknown parameter {}; known are endpoint, region, ca_file and "
-        "path_style",
+        "the destination has the unknown parameter {}; known are endpoint, region, ca_file, "
+        "path_style, sse, sse_kms_key_id and storage_class",
         in_quotes(name)));
   }
   return {};
@@ -128,6 +139,9 @@ Result<Destination> parse_s3_url(std::string_view rest) {
     s3.prefix += '/';
   }
   CONCLAVE_TRY(parse_s3_parameters(s3, rest.substr(std::min(location.size() + 1, rest.size()))));
+  if (!s3.sse_kms_key_id.empty() && s3.sse == "AES256")
+    return refuse("sse_kms_key_id needs sse=aws:kms");
+  if (!s3.sse_kms_key_id.empty() && s3.sse.empty()) s3.sse = "aws:kms";
   return s3;
 }
 
@@ -174,7 +188,8 @@ Result<void> check_region(std::string_view region) {
 
 std::string bucket_url(const S3Destination& destination, const std::string& region) {
   const bool is_aws = destination.endpoint.empty();
-  std::string url = is_aws ? fmt::format("https://s3.{}.amazonaws.com{}", region,
+  std::string url = is_aws ? fmt::format("https://s3.{}{}.amazonaws.com{}",
+                                         destination.is_dual_stack ? "dualstack." : "", region,
                                          region.starts_with("cn-") ? ".cn" : "")
                            : destination.endpoint;
   if (destination.path_style.value_or(!is_aws || !is_host_label(destination.bucket))) {

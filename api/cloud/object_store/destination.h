@@ -22,6 +22,11 @@ struct S3Destination {
   std::string region;    ///< "" = not given.
   std::string ca_file;
   std::optional<bool> path_style;
+  // For the headers of uploads; "" = as the bucket says.
+  std::string sse = {};
+  std::string sse_kms_key_id = {};
+  std::string storage_class = {};
+  bool is_dual_stack = false;  ///< AWS's endpoint with IPv6. Set from the environment.
 };
 
 using Destination = std::variant<DirectoryDestination, S3Destination>;

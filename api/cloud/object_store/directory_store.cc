@@ -67,6 +67,7 @@ class DirectoryStore final : public ObjectStore {
     const std::string temporary = fmt::format("{}{}{:016x}", root_, temporary_prefix, random_u64());
     Result<void> done = write_temporary(temporary, bytes);
     if (done) done = publish(temporary, root_ + name);
+    if (done) share_with_group(name);
     if (done) return done;
     ::unlink(temporary.c_str());
     remove_empty_folders(name);
@@ -170,6 +171,19 @@ class DirectoryStore final : public ObjectStore {
       }
       if (done) return sync_directory(folder_of(path));
       if (done.error().code != ErrorCode::not_found || attempt == rename_attempts_max) return done;
+    }
+  }
+
+  /// Servers with different user IDs share a directory that is setgid and group-writable. Only the
+  /// owner of a folder can change its mode, and it has done so already.
+  void share_with_group(std::string name) const {
+    constexpr mode_t shared = S_ISGID | S_IWGRP;
+    struct stat status{};
+    if (::stat(root_.c_str(), &status) != 0 || (status.st_mode & shared) != shared) return;
+    ::chmod((root_ + name).c_str(), 0660);
+    while (name.contains('/')) {
+      name = folder_of(name);
+      ::chmod((root_ + name).c_str(), S_ISGID | 0770);
     }
   }
 

@@ -1,7 +1,7 @@
 #pragma once
 
 /// Named objects in a directory or in an S3 bucket. All calls block, so they belong on a worker
-/// thread or the command line. One thread at a time may use a store.
+/// thread or the command line. Several threads may use a store at once.
 ///
 /// A name is relative to the destination: parts joined by '/', none of them empty, "." or "..".
 
@@ -53,11 +53,13 @@ class ObjectStore {
 
   /// Not an error if the object is absent.
   virtual Result<void> remove(const std::string& name) = 0;
+  /// Whether ErrorCode::io comes from a network, and so says nothing about one object.
+  virtual bool is_remote() const { return false; }
 };
 
 struct StoreAccess {
   /// `/directory`, `file:///directory`, or
-  /// `s3://BUCKET[/PREFIX][?endpoint=URL&region=R&ca_file=PATH&path_style=true|false]`.
+  /// `s3://BUCKET[/PREFIX][?PARAMETERS]` (docs/backups.md).
   std::string destination;
   /// Empty: they are found as by aws::find_credentials(), and renewed before they expire.
   aws::Credentials credentials = {};

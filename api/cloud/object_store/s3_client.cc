@@ -10,6 +10,7 @@
 #include "api/cloud/aws/credentials.h"
 #include "api/cloud/object_store/s3_response.h"
 #include "api/http/target.h"
+#include "api/http/url.h"
 #include "base/core/assert.h"
 #include "base/core/hash.h"
 #include "base/core/openssl_ptr.h"
@@ -27,6 +28,8 @@ constexpr std::size_t fault_bytes_max = std::size_t{64} << 10;
 /// Only a backstop: the limits of S3Timing end a request sooner.
 constexpr Nanos request_duration_max = std::chrono::hours(2);
 
+constexpr Nanos backoff_max = std::chrono::seconds(5);
+
 using Watch = std::function<Result<void>()>;
 
 template <class T>
@@ -36,27 +39,56 @@ Task<void> finish_task(Loop* loop, Task<Result<T>> task, std::optional<Result<T>
   loop->stop();
 }
 
+/// It outlives its call on a loop that is used again, and then ends at its next look.
 template <class T>
-Task<void> watch_task(Loop* loop, const Watch* watch, std::optional<Result<T>>* result) {
+Task<void> watch_task(Loop* loop, std::weak_ptr<const Watch> watch,
+                      std::optional<Result<T>>* result) {
   Result<void> verdict;
   while (verdict) {
     co_await sleep_for(*loop, cancellation_interval);
-    verdict = (*watch)();
+    const auto check = watch.lock();
+    if (check == nullptr) co_return;
+    verdict = (*check)();
   }
   *result = std::unexpected(verdict.error());
   loop->stop();
 }
 
-/// Runs the task that `start` returns on a loop of its own, until it ends or `watch` fails.
+/// Runs the task that `start` returns, until it ends or `watch` fails. In the second case the task
+/// is still on the loop, which must not run again.
 template <class T, class Start>
-Result<T> run_watched(Start start, const Watch& watch) {
+Result<T> run_watched(Loop& loop, Start start, Watch watch) {
   std::optional<Result<T>> result;
-  Loop loop("s3");
+  const auto shared_watch = std::make_shared<const Watch>(std::move(watch));
+  loop.run_ready();
   loop.spawn("s3 call", finish_task<T>(&loop, start(&loop), &result));
-  loop.spawn("s3 watch", watch_task<T>(&loop, &watch, &result));
+  loop.spawn("s3 watch", watch_task<T>(&loop, shared_watch, &result));
   loop.run();
   CONCLAVE_ASSERT(result.has_value());
   return std::move(*result);
+}
+
+void add_upload_headers(const S3Destination& destination, std::vector<Header>& headers) {
+  const std::pair<const char*, const std::string&> wanted[] = {
+      {"X-Amz-Server-Side-Encryption", destination.sse},
+      {"X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id", destination.sse_kms_key_id},
+      {"X-Amz-Storage-Class", destination.storage_class}};
+  for (const auto& [name, value] : wanted) {
+    if (!value.empty()) headers.push_back({name, value});
+  }
+}
+
+/// AWS redirects the requests for a new bucket to its region for some hours. The request has a
+/// session token, so it goes to no other operator, and never leaves TLS.
+bool may_follow(const std::string& from, const ClientResponse& response) {
+  const auto source = parse_url(from);
+  const auto target = parse_url(response.header("location"));
+  if (response.status != 307 || !source || !target || source->scheme != target->scheme)
+    return false;
+  const auto are_in = [&](std::string_view domain) {
+    return source->host.ends_with(domain) && target->host.ends_with(domain);
+  };
+  return source->host == target->host || are_in(".amazonaws.com") || are_in(".amazonaws.com.cn");
 }
 
 /// The service verifies both digests. Buckets with Object Lock demand the MD5, which is left out
@@ -97,6 +129,12 @@ std::unexpected<Error> other_than_absent(const Error& error) {
 
 }  // namespace
 
+/// A connection, and the loop that it belongs to.
+struct S3Client::Channel {
+  Loop loop{"s3"};
+  std::shared_ptr<KeptConnection> connection = std::make_shared<KeptConnection>();
+};
+
 S3Client::S3Client(S3Destination destination, aws::Credentials credentials,
                    Cancellation cancellation, S3Timing timing)
     : destination_(std::move(destination)),
@@ -104,61 +142,79 @@ S3Client::S3Client(S3Destination destination, aws::Credentials credentials,
       timing_(timing),
       are_credentials_given_(!credentials.access_key_id.empty()),
       tls_(std::make_shared<TlsContext>(TlsOptions{.ca_file = destination_.ca_file})),
-      region_(destination_.region),
-      credentials_(std::move(credentials)) {}
+      access_{destination_.region, std::move(credentials)} {}
+
+S3Client::~S3Client() = default;
 
 Result<std::string> S3Client::call(const S3Request& request) {
-  CONCLAVE_TRY_ASSIGN(const auto digests, digest_headers(request, cancellation_));
+  CONCLAVE_TRY_ASSIGN(auto headers, digest_headers(request, cancellation_));
+  if (request.method == "PUT") add_upload_headers(destination_, headers);
+  const Nanos patient_until = system_clock().boot_now() + timing_.throttled_max;
   Nanos backoff = timing_.backoff;
   for (int count = 1;; ++count) {
     CONCLAVE_TRY(cancellation_.check());
-    CONCLAVE_TRY(find_access());
-    Attempt made = attempt(request, digests);
+    CONCLAVE_TRY_ASSIGN(const Access access, find_access());
+    Attempt made = attempt(request, headers, access);
     if (made.body) return std::move(made.body);
     CONCLAVE_TRY(cancellation_.check());
     if (!made.may_repeat) return std::move(made.body);
-    if (count >= timing_.attempts_max) {
+    const bool goes_on = made.is_throttled && system_clock().boot_now() < patient_until;
+    if (count >= timing_.attempts_max && !goes_on) {
       return fail(fmt::format("{} attempts failed", count), made.body.error());
     }
     CONCLAVE_TRY(pause(backoff + backoff * static_cast<int>(random_u64() % 50) / 100));
-    backoff *= 2;
+    backoff = std::min(2 * backoff, std::max(backoff_max, timing_.backoff));
   }
 }
 
-Result<void> S3Client::find_access() {
+Result<S3Client::Access> S3Client::find_access(const aws::Credentials* refused) {
+  const std::lock_guard lock(access_mutex_);
   const Watch watch = [this] { return cancellation_.check(); };
-  if (region_.empty()) {
-    const auto region = run_watched<std::string>(aws::find_region, watch);
+  if (access_.region.empty()) {
+    Loop loop("s3 region");
+    const auto region = run_watched<std::string>(loop, aws::find_region, watch);
     CONCLAVE_TRY(cancellation_.check());
     if (!region) {
       return other_than_absent(
           fail("add ?region=REGION to the destination", region.error()).error());
     }
     CONCLAVE_TRY(check_region(*region));
-    region_ = *region;
+    access_.region = *region;
   }
-  if (are_credentials_given_ || system_clock().boot_now() < look_up_at_) return {};
+  if (refused != nullptr && *refused == access_.credentials) look_up_at_ = {};
+  if (are_credentials_given_ || system_clock().boot_now() < look_up_at_) return access_;
+  Loop loop("s3 credentials");
   auto found = run_watched<aws::Credentials>(
-      [this](Loop* loop) { return aws::find_credentials(loop, region_); }, watch);
+      loop, [this](Loop* on) { return aws::find_credentials(on, access_.region); }, watch);
   CONCLAVE_TRY(cancellation_.check());
   // While their source is unavailable, the old credentials may well be valid.
-  if (!found && credentials_.access_key_id.empty()) return other_than_absent(found.error());
-  if (found) credentials_ = std::move(*found);
+  if (!found && access_.credentials.access_key_id.empty()) return other_than_absent(found.error());
+  if (found) access_.credentials = std::move(*found);
   look_up_at_ = system_clock().boot_now() + timing_.credentials_age_max;
-  return {};
+  return access_;
 }
 
-S3Client::Attempt S3Client::attempt(const S3Request& request, const std::vector<Header>& digests) {
-  ClientRequest http;
-  http.method = request.method;
-  http.url = bucket_url(destination_, region_) + escape_key(request.key);
-  if (!request.query.empty()) http.url += "?" + request.query;
-  http.headers = digests;
-  const auto done = aws::sign(http, credentials_, {"s3", region_}, system_clock().wall_now());
-  if (!done) return {std::unexpected(done.error())};
-  http.headers.push_back(user_agent());  // Not signed, because proxies change it.
+std::unique_ptr<S3Client::Channel> S3Client::take_channel() {
+  const std::lock_guard lock(idle_mutex_);
+  if (idle_.empty()) return std::make_unique<Channel>();
+  std::unique_ptr<Channel> channel = std::move(idle_.back());
+  idle_.pop_back();
+  return channel;
+}
 
-  Result<ClientResponse> response = transfer(request, std::move(http));
+S3Client::Attempt S3Client::attempt(const S3Request& request, const std::vector<Header>& headers,
+                                    const Access& access) {
+  std::string url = bucket_url(destination_, access.region) + escape_key(request.key);
+  if (!request.query.empty()) url += "?" + request.query;
+  std::unique_ptr<Channel> channel = take_channel();
+  Result<ClientResponse> response = send(request, url, headers, access, *channel);
+  if (response && response->status / 100 == 2 && !response->truncated) {
+    const std::lock_guard lock(idle_mutex_);
+    idle_.push_back(std::move(channel));
+  } else if (response && may_follow(url, *response)) {
+    Channel other;
+    response = send(request, std::string(response->header("location")), headers, access, other);
+  }
   if (!response) {
     return {other_than_absent(response.error()), response.error().code == ErrorCode::io};
   }
@@ -166,22 +222,36 @@ S3Client::Attempt S3Client::attempt(const S3Request& request, const std::vector<
     const Result<void> accepted = request.accept ? request.accept(*response) : Result<void>();
     if (accepted) return {std::move(response->body)};
     // S3 can report an error after it has sent the status 200.
-    const S3Fault fault = parse_s3_fault(*response, credentials_, region_);
+    const S3Fault fault = parse_s3_fault(*response, access.credentials, access.region);
     return {std::unexpected(fault.code.empty() ? accepted.error() : fault.error), true};
   }
-  const S3Fault fault = parse_s3_fault(*response, credentials_, region_);
+  const S3Fault fault = parse_s3_fault(*response, access.credentials, access.region);
   const bool may_be_outdated =
       fault.error.code == ErrorCode::denied || fault.code.contains("Token");
   if (are_credentials_given_ || !may_be_outdated) {
-    return {std::unexpected(fault.error), fault.is_transient};
+    return {std::unexpected(fault.error), fault.is_transient, fault.is_throttled};
   }
-  const aws::Credentials refused = credentials_;
-  look_up_at_ = {};
-  if (const Result<void> found = find_access(); !found) return {std::unexpected(found.error())};
-  return {std::unexpected(fault.error), credentials_ != refused};
+  const Result<Access> found = find_access(&access.credentials);
+  if (!found) return {std::unexpected(found.error())};
+  return {std::unexpected(fault.error), found->credentials != access.credentials};
 }
 
-Result<ClientResponse> S3Client::transfer(const S3Request& request, ClientRequest http) const {
+Result<ClientResponse> S3Client::send(const S3Request& request, std::string url,
+                                      std::vector<Header> headers, const Access& access,
+                                      Channel& channel) const {
+  ClientRequest http;
+  http.method = request.method;
+  http.url = std::move(url);
+  http.headers = std::move(headers);
+  CONCLAVE_TRY(
+      aws::sign(http, access.credentials, {"s3", access.region}, system_clock().wall_now()));
+  http.headers.push_back(user_agent());  // Not signed, because proxies change it.
+  return transfer(request, std::move(http), channel);
+}
+
+Result<ClientResponse> S3Client::transfer(const S3Request& request, ClientRequest http,
+                                          Channel& channel) const {
+  const std::string url = http.url.substr(0, http.url.find('?'));
   const Nanos began = system_clock().boot_now();
   Nanos progressed = began;
   std::size_t sent = 0;
@@ -189,6 +259,7 @@ Result<ClientResponse> S3Client::transfer(const S3Request& request, ClientReques
   bool is_too_large = false;
   http.proxies = proxies_of_environment();
   http.tls = tls_;
+  http.kept = channel.connection;
   http.reach = Reach::no_metadata;  // The endpoint may come from a client of the API.
   http.timeout = request_duration_max;
   http.body_bytes_max = fault_bytes_max;
@@ -216,11 +287,11 @@ Result<ClientResponse> S3Client::transfer(const S3Request& request, ClientReques
       return cancellation_.check();
     }
     return fail(ErrorCode::io,
-                fmt::format("{} timed out after {} s", bucket_url(destination_, region_),
+                fmt::format("{} timed out after {} s", url,
                             std::chrono::round<std::chrono::seconds>(now - began).count()));
   };
   auto response = run_watched<ClientResponse>(
-      [&http](Loop* loop) { return http_call(*loop, std::move(http)); }, watch);
+      channel.loop, [&http](Loop* loop) { return http_call(*loop, std::move(http)); }, watch);
   if (is_too_large) {
     return fail(ErrorCode::too_large, fmt::format("the response is larger than {} MiB",
                                                   request.response_bytes_max >> 20));

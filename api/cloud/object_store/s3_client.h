@@ -1,12 +1,14 @@
 #pragma once
 
 /// Blocking requests to one bucket: credentials, signature, timeouts, retries and cancellation.
-/// Internal to api/cloud/object_store.
+/// Any thread; each request under way has a connection, which later ones reuse. Internal to
+/// api/cloud/object_store.
 
 #include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,6 +25,8 @@ struct S3Timing {
   int attempts_max = 4;
   /// Before the second attempt; it doubles for each further one, and up to half is added at random.
   Nanos backoff = std::chrono::milliseconds(200);
+  /// A request that the service throttles is repeated for this long, whatever `attempts_max` says.
+  Nanos throttled_max = std::chrono::minutes(2);
   /// An attempt fails after `timeout` and a second for each `bytes_per_second_min` transferred, or
   /// after `stall_max` without progress.
   Nanos timeout = std::chrono::seconds(20);
@@ -48,6 +52,7 @@ class S3Client {
   /// `destination` includes what the environment says of endpoint and CA.
   S3Client(S3Destination destination, aws::Credentials credentials, Cancellation cancellation,
            S3Timing timing);
+  ~S3Client();
 
   /// The body of an accepted 2xx response. not_found only for NoSuchKey.
   Result<std::string> call(const S3Request& request);
@@ -56,11 +61,24 @@ class S3Client {
   struct Attempt {
     Result<std::string> body;
     bool may_repeat = false;
+    bool is_throttled = false;
   };
+  struct Access {
+    std::string region;  ///< "" until it is found.
+    aws::Credentials credentials;
+  };
+  struct Channel;
 
-  Result<void> find_access();
-  Attempt attempt(const S3Request& request, const std::vector<Header>& digests);
-  Result<ClientResponse> transfer(const S3Request& request, ClientRequest http) const;
+  /// `refused`: credentials that are to be looked up again; nullptr = none.
+  Result<Access> find_access(const aws::Credentials* refused = nullptr);
+  Attempt attempt(const S3Request& request, const std::vector<Header>& headers,
+                  const Access& access);
+  Result<ClientResponse> send(const S3Request& request, std::string url,
+                              std::vector<Header> headers, const Access& access,
+                              Channel& channel) const;
+  Result<ClientResponse> transfer(const S3Request& request, ClientRequest http,
+                                  Channel& channel) const;
+  std::unique_ptr<Channel> take_channel();
   Result<void> pause(Nanos duration) const;
 
   const S3Destination destination_;
@@ -68,9 +86,11 @@ class S3Client {
   const S3Timing timing_;
   const bool are_credentials_given_;
   const std::shared_ptr<TlsContext> tls_;
-  std::string region_;  ///< "" until it is found.
-  aws::Credentials credentials_;
+  std::mutex access_mutex_;  ///< For the next two.
+  Access access_;
   Nanos look_up_at_{};  ///< When to find credentials again, by Clock::boot_now().
+  std::mutex idle_mutex_;
+  std::vector<std::unique_ptr<Channel>> idle_;
 };
 
 }  // namespace conclave::api

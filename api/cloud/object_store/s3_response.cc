@@ -65,7 +65,7 @@ std::string hint_for(const std::string& code, int status, const std::string& buc
   if (code == "InvalidObjectState") return "restore the object from its archive storage class";
   if (code == "AccessDenied") {
     return "writing needs s3:PutObject and s3:DeleteObject, reading s3:GetObject, and both "
-           "s3:ListBucket";
+           "s3:ListBucket. If a policy demands encryption, set sse= in the destination";
   }
   if (code.empty() && status < 500 && status != 408 && status != 429) {
     return "check that the endpoint is an S3 service";
@@ -127,6 +127,7 @@ S3Fault parse_s3_fault(const ClientResponse& response, const aws::Credentials& c
                        fault.code == "RequestTimeout" || fault.code == "InternalError" ||
                        fault.code == "SlowDown" || fault.code == "OperationAborted" ||
                        fault.code == "BadDigest" || fault.code == "IncompleteBody";
+  fault.is_throttled = fault.code == "SlowDown" || status == 429;
   if (status == 404 && fault.code == "NoSuchKey") fault.error.code = ErrorCode::not_found;
   if (status == 401 || status == 403) fault.error.code = ErrorCode::denied;
   if (fault.is_transient) fault.error.code = ErrorCode::unavailable;

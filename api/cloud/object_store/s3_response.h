@@ -27,6 +27,7 @@ struct S3Fault {
   /// Status, code, message and a hint. not_found only for NoSuchKey.
   Error error;
   bool is_transient = false;  ///< The same request may succeed later.
+  bool is_throttled = false;  ///< The service works, and asks for fewer requests.
 };
 
 /// `credentials` are those of the request; their secrets are removed from the message. `region` is

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "api/cloud/aws/profile.h"
 #include "api/cloud/object_store/s3_response.h"
 #include "api/http/target.h"
 #include "base/run/environment.h"
@@ -34,8 +35,11 @@ Result<void> accept_download(const ClientResponse& response) {
 
 class S3Store final : public ObjectStore {
  public:
-  S3Store(const S3Destination& destination, S3Client client)
-      : bucket_(destination.bucket), root_(destination.prefix), client_(std::move(client)) {}
+  S3Store(const S3Destination& destination, aws::Credentials credentials, Cancellation cancellation,
+          S3Timing timing)
+      : bucket_(destination.bucket),
+        root_(destination.prefix),
+        client_(destination, std::move(credentials), std::move(cancellation), timing) {}
 
   Result<void> put(const std::string& name, std::string_view bytes) override {
     CONCLAVE_TRY(check_object_name(name));
@@ -95,6 +99,8 @@ class S3Store final : public ObjectStore {
     if (done || done.error().code == ErrorCode::not_found) return {};
     return failed("remove", name, done.error());
   }
+
+  bool is_remote() const override { return true; }
 
  private:
   using Entries = std::map<std::string, std::uint64_t>;
@@ -173,9 +179,10 @@ Result<std::unique_ptr<ObjectStore>> open_s3_store(S3Destination destination,
       return fail(name, valid.error());
   }
   if (destination.region.empty() && !destination.endpoint.empty()) destination.region = "us-east-1";
-  if (destination.ca_file.empty()) destination.ca_file = variable("AWS_CA_BUNDLE");
-  return std::make_unique<S3Store>(
-      destination, S3Client(destination, std::move(credentials), std::move(cancellation), timing));
+  if (destination.ca_file.empty()) destination.ca_file = aws::configured_ca_file();
+  destination.is_dual_stack = aws::uses_dual_stack();
+  return std::make_unique<S3Store>(destination, std::move(credentials), std::move(cancellation),
+                                   timing);
 }
 
 }  // namespace conclave::api

@@ -1,0 +1,37 @@
+#pragma once
+
+/// AWS's shared files: ~/.aws/config and ~/.aws/credentials. Blocking.
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "base/core/result.h"
+
+namespace conclave::api::aws {
+
+struct Profile {
+  std::string name;
+  std::string credentials_path;
+  bool is_configured = false;  ///< The config file has a section for it.
+  std::map<std::string, std::string, std::less<>> settings = {};  ///< Names in lower case.
+
+  /// "" if it is not set.
+  std::string operator[](std::string_view setting) const;
+};
+
+/// AWS_PROFILE, or "default".
+std::string chosen_profile();
+/// The credentials file takes precedence. A missing file counts as empty, unless
+/// AWS_SHARED_CREDENTIALS_FILE names it.
+Result<Profile> read_profile(const std::string& name);
+
+/// AWS_REGION, AWS_DEFAULT_REGION, or that of the chosen profile; "" = none.
+std::string configured_region();
+/// AWS_CA_BUNDLE, or that of the chosen profile; "" = the system's CAs.
+std::string configured_ca_file();
+/// AWS_USE_DUALSTACK_ENDPOINT, or the chosen profile, asks for endpoints with IPv6.
+bool uses_dual_stack();
+
+}  // namespace conclave::api::aws
