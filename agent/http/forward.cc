@@ -144,7 +144,8 @@ void add_forward_routes(api::Router& router, ForwardContext& context) {
   add(router, context, "/v1/kv/", context.kv_value_bytes_max, "kv_max_value_size");
   add(router, context, "/v1/queue/", context.kv_value_bytes_max, "kv_max_value_size");
   add(router, context, "/v1/txn", context.txn_bytes_max, "txn_max_req_len");
-  add(router, context, "/v1/zookeeper/import", api::zookeeper::import_body_bytes_max);
+  for (const char* path : {"/v1/zookeeper/import", "/v1/internal/restore-part/"})
+    add(router, context, path, api::zookeeper::import_body_bytes_max);
   const auto room = std::make_shared<std::uint64_t>(snapshot_bytes_max);
   for (const char* path : {"/v1/snapshot", "/v1/operator/restore-plan"}) {
     router.add({.prefix = path,

@@ -236,6 +236,9 @@ void Link::note_renewal(const ServerCalls::HoldState& standing) {
   listed_ = standing.listed;
   told_period_ = standing.renew_period;
   told_renewal_at_ = now + standing.renew_in;
+  // A node that has yet to present itself syncs after that anyway.
+  if (standing.restored_at > restored_at_ && presented_ && restored_) restored_();
+  restored_at_ = std::max(restored_at_, standing.restored_at);
   if (standing.passed_on) contact_.store(now.count(), std::memory_order_relaxed);
 }
 

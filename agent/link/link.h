@@ -42,6 +42,7 @@ class ServerCalls {
     /// the time until the next one. With zero, the agent follows LinkOptions::renew_period.
     Nanos renew_period{};
     Nanos renew_in{};
+    std::uint64_t restored_at = 0;  ///< Rises with each restore of the state.
   };
   virtual ~ServerCalls() = default;
   /// Asks which servers it knows, for the server list.
@@ -82,6 +83,8 @@ class Link final : public api::Upstream {
   void look_now() { job_.wake(); }
   /// Called whenever a server is reached, and when this node has been listed.
   void on_reached(std::function<void()> listener) { reached_ = std::move(listener); }
+  /// The servers' state was restored, so their catalog may be wrong about this node.
+  void on_restored(std::function<void()> listener) { restored_ = std::move(listener); }
   /// Called whenever the agent has moved. Calls at the previous server go on there.
   void on_moved(std::function<void()> listener) { moved_ = std::move(listener); }
 
@@ -156,6 +159,8 @@ class Link final : public api::Upstream {
   Counter& repeated_;
   Gauge& under_way_;
   std::function<void()> reached_;
+  std::function<void()> restored_;
+  std::uint64_t restored_at_ = 0;
   std::function<void()> moved_;
 
   std::string server_;  ///< In use; "" = none.

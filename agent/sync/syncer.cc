@@ -48,6 +48,12 @@ void Syncer::sync_soon() {
   wake();
 }
 
+void Syncer::sync_after_restore() {
+  is_outdated_ = true;
+  if (sync_scale(nodes_) == 1) next_full_ = {};
+  sync_soon();
+}
+
 Task<JobResult> Syncer::sync_due(JobRun run) {
   std::optional<Nanos> output_due;
   for (; !run.is_cancelled(); is_woken_ = false) {
@@ -132,6 +138,7 @@ Task<bool> Syncer::full_sync() {
   co_await await_restored_checks();
   co_await take_turn();
   const std::uint64_t covers = requested_;
+  is_outdated_ = false;
   const std::string node = local_.image().node.node;
   Result<CatalogImage> image = co_await catalog_.node_image(node, own_token(TokenUse::agent));
   bool done = image.has_value();
@@ -153,6 +160,7 @@ Task<bool> Syncer::full_sync() {
   } else {
     note_failure();
   }
+  if (is_outdated_) sync_after_restore();
   end_turn(covers);
   co_return done;
 }

@@ -48,6 +48,8 @@ class Syncer {
   /// Call when a server or a leader is reachable again. Starts a full sync: now if there is
   /// something to send, otherwise within seconds.
   void sync_soon();
+  /// Starts a full sync at once. In a large fleet it waits as sync_soon() does.
+  void sync_after_restore();
 
   /// Sends all changes made before this call, and returns after the attempt. Failures are logged
   /// and retried later.
@@ -101,8 +103,9 @@ class Syncer {
   std::map<std::string, std::string> denied_;
   std::string last_failure_;
   std::string reported_problem_;
-  std::size_t nodes_ = 0;  ///< In the cluster, at the last successful full sync; 0 = never.
-  bool is_woken_ = false;  ///< Something has changed since the job last sent anything.
+  std::size_t nodes_ = 0;     ///< In the cluster, at the last successful full sync; 0 = never.
+  bool is_woken_ = false;     ///< Something has changed since the job last sent anything.
+  bool is_outdated_ = false;  ///< The catalog was replaced after the last full sync began.
   Job& job_;
 };
 

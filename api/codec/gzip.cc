@@ -19,8 +19,9 @@ void set_input(z_stream& stream, std::string_view bytes) {
 
 }  // namespace
 
-GzipWriter::GzipWriter() : stream_(std::make_unique<z_stream>()) {
-  const int code = ::deflateInit2(stream_.get(), Z_BEST_SPEED, Z_DEFLATED, gzip_window_bits,
+GzipWriter::GzipWriter(Compression compression) : stream_(std::make_unique<z_stream>()) {
+  const int level = compression == Compression::fast ? Z_BEST_SPEED : Z_NO_COMPRESSION;
+  const int code = ::deflateInit2(stream_.get(), level, Z_DEFLATED, gzip_window_bits,
                                   gzip_memory_level, Z_DEFAULT_STRATEGY);
   CONCLAVE_ASSERT_WHY(code == Z_OK, "out of memory");
 }

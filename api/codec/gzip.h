@@ -3,6 +3,7 @@
 /// Streaming gzip compression and decompression, using zlib.
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,10 +13,11 @@ struct z_stream_s;
 
 namespace conclave::api {
 
-/// Compresses for speed.
+enum class Compression : std::uint8_t { fast, none };
+
 class GzipWriter {
  public:
-  GzipWriter();
+  explicit GzipWriter(Compression compression = Compression::fast);
   ~GzipWriter();
 
   /// Both methods return the output that is ready, which may be empty.

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "api/model/field.h"
 #include "base/core/duration.h"
@@ -47,6 +48,33 @@ struct BackupTiming {
 /// Parses the durations, and checks them and `retain`.
 Result<BackupTiming> backup_timing(const BackupSchedule& schedule);
 
+/// Every moment between these two times can be restored; RFC 3339.
+struct BackupWindow {
+  std::string from = {};
+  std::string until = {};
+
+  friend bool operator==(const BackupWindow&, const BackupWindow&) = default;
+  static constexpr auto fields() {
+    return FieldTable{field(1, "From", &BackupWindow::from),
+                      field(2, "Until", &BackupWindow::until)};
+  }
+};
+
+/// The cluster has read its latest backup.
+struct BackupTest {
+  std::string time = {};      ///< RFC 3339.
+  std::string snapshot = {};  ///< BackupSummary::name of the last snapshot then.
+  bool was_built = false;     ///< Otherwise only sizes and checksums were compared.
+  std::string error = {};     ///< "" = it has passed.
+
+  friend bool operator==(const BackupTest&, const BackupTest&) = default;
+  static constexpr auto fields() {
+    using T = BackupTest;
+    return FieldTable{field(1, "Time", &T::time), field(2, "Snapshot", &T::snapshot),
+                      field(3, "Built", &T::was_built), field(4, "Error", &T::error)};
+  }
+};
+
 /// A snapshot that was stored and verified.
 struct BackupSummary {
   std::string name = {};  ///< Its folder, relative to the destination.
@@ -56,14 +84,17 @@ struct BackupSummary {
   std::uint64_t bytes = 0;  ///< As stored.
   std::string duration = {};
   std::uint64_t request = 0;  ///< BackupState::requests in the state that it holds.
+  /// What the destination had after this snapshot, oldest first. From feature level 9 on.
+  std::vector<BackupWindow> windows = {};
 
   friend bool operator==(const BackupSummary&, const BackupSummary&) = default;
   static constexpr auto fields() {
     using S = BackupSummary;
-    return FieldTable{field(1, "Name", &S::name),      field(2, "Time", &S::time),
-                      field(3, "Server", &S::server),  field(4, "Index", &S::index),
-                      field(5, "Bytes", &S::bytes),    field(6, "Duration", &S::duration),
-                      field(7, "Request", &S::request)};
+    return FieldTable{
+        field(1, "Name", &S::name),       field(2, "Time", &S::time),
+        field(3, "Server", &S::server),   field(4, "Index", &S::index),
+        field(5, "Bytes", &S::bytes),     field(6, "Duration", &S::duration),
+        field(7, "Request", &S::request), field(8, "Windows", &S::windows, Show::never)};
   }
 };
 
@@ -74,6 +105,9 @@ struct BackupState {
   std::uint64_t requests = 0;  ///< A snapshot is due while `last` has a lower number.
   std::uint64_t purges = 0;    ///< Of the history. Nothing from before one is stored after it.
   std::optional<BackupSummary> last = {};
+  // From feature level 9 on.
+  std::optional<BackupTest> test = {};
+  bool is_paused = false;  ///< This cluster was recovered, and may be a copy of one that runs.
 
   bool is_on() const { return !schedule.destination.empty(); }
 
@@ -82,7 +116,8 @@ struct BackupState {
     using S = BackupState;
     return FieldTable{field(1, "Schedule", &S::schedule), field(2, "Since", &S::since),
                       field(3, "Requests", &S::requests), field(4, "Purges", &S::purges),
-                      field(5, "Last", &S::last)};
+                      field(5, "Last", &S::last),         field(6, "Test", &S::test),
+                      field(7, "Paused", &S::is_paused)};
   }
 };
 
@@ -116,7 +151,10 @@ struct BackupReport {
   std::uint64_t lag_seconds = 0;
   bool is_lagging = false;  ///< The lag is over five minutes.
   std::optional<BackupActivity> running = {};
-  std::string error = {};  ///< Of the last attempt, until one succeeds.
+  std::string error = {};                     ///< Of the last attempt, until one succeeds.
+  std::vector<BackupWindow> restorable = {};  ///< Oldest first.
+  std::optional<BackupTest> test = {};
+  bool is_paused = false;
 
   static constexpr auto fields() {
     using R = BackupReport;
@@ -133,7 +171,10 @@ struct BackupReport {
                       field(0, "LagSeconds", &R::lag_seconds),
                       field(0, "Lagging", &R::is_lagging),
                       field(0, "Running", &R::running),
-                      field(0, "Error", &R::error)};
+                      field(0, "Error", &R::error),
+                      field(0, "Restorable", &R::restorable),
+                      field(0, "Test", &R::test),
+                      field(0, "Paused", &R::is_paused)};
   }
 };
 

@@ -40,7 +40,7 @@ struct WanServer {
 struct Datacenter {
   std::string name;
   std::string cluster_id;
-  std::uint64_t generation = 0;  ///< Rises with each explicit join, which ends a removal.
+  std::uint64_t generation = 0;  ///< Rises with each explicit join and each succession.
   std::uint64_t version = 0;
   std::vector<WanServer> servers;
   /// A tombstone. The own entry: this datacenter has left the others.
@@ -82,12 +82,15 @@ struct Federation {
   std::vector<LinkKey> keys;
   std::string primary;        ///< Overrides primary_datacenter; "" = it does not.
   std::uint64_t version = 0;  ///< Rises by one with each change.
+  /// This cluster was recovered, and may be a copy of one that runs. From feature level 9 on.
+  bool is_paused = false;
 
   friend bool operator==(const Federation&, const Federation&) = default;
   static constexpr auto fields() {
     using S = Federation;
     return FieldTable{field(1, "Datacenters", &S::datacenters), field(2, "Keys", &S::keys),
-                      field(3, "Primary", &S::primary), field(4, "Version", &S::version)};
+                      field(3, "Primary", &S::primary), field(4, "Version", &S::version),
+                      field(5, "Paused", &S::is_paused)};
   }
 };
 

@@ -23,6 +23,8 @@ struct DatacenterStatus {
   std::string primary;              ///< Its primary datacenter; "" = unknown, or it has no ACLs.
   std::uint64_t feature_level = 0;  ///< The highest that it supports; 0 = unknown.
   std::string problem;              ///< Why it is down.
+  /// A server that still tries to link, although its cluster has a successor; "" = none.
+  std::string superseded_server;
 
   friend bool operator==(const DatacenterStatus&, const DatacenterStatus&) = default;
   static constexpr auto fields() {
@@ -37,7 +39,8 @@ struct DatacenterStatus {
                       field(0, "SharesTokens", &S::shares_tokens),
                       field(0, "Primary", &S::primary),
                       field(0, "FeatureLevel", &S::feature_level),
-                      field(0, "Problem", &S::problem)};
+                      field(0, "Problem", &S::problem),
+                      field(0, "SupersededServer", &S::superseded_server, Show::omit_empty)};
   }
 };
 
@@ -66,13 +69,17 @@ struct FederationReport {
   std::vector<DatacenterStatus> datacenters;  ///< Nearest first, and those that are down last.
   std::vector<MirrorStatus> mirrors;
   std::string replication_problem;  ///< Why ACL objects are not being copied.
+  bool is_paused = false;           ///< The links wait for the confirmation of a recovery.
 
   friend bool operator==(const FederationReport&, const FederationReport&) = default;
   static constexpr auto fields() {
     using S = FederationReport;
-    return FieldTable{field(0, "Datacenter", &S::datacenter), field(0, "Primary", &S::primary),
-                      field(0, "Datacenters", &S::datacenters), field(0, "Mirrors", &S::mirrors),
-                      field(0, "ReplicationProblem", &S::replication_problem)};
+    return FieldTable{field(0, "Datacenter", &S::datacenter),
+                      field(0, "Primary", &S::primary),
+                      field(0, "Datacenters", &S::datacenters),
+                      field(0, "Mirrors", &S::mirrors),
+                      field(0, "ReplicationProblem", &S::replication_problem),
+                      field(0, "Paused", &S::is_paused, Show::omit_empty)};
   }
 };
 

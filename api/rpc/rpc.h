@@ -43,7 +43,8 @@ enum class RpcMethod : std::uint8_t {
   problems = 29,
   client_usage = 30,  ///< daemon/clients, like the next.
   client_control = 31,
-  shrink_files = 32,  ///< daemon/space.
+  shrink_files = 32,     ///< daemon/space.
+  try_destination = 33,  ///< daemon/backup.
 };
 
 /// The caller, as it introduced itself.

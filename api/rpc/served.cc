@@ -36,6 +36,7 @@ bool is_for_servers(RpcMethod method) {
     case RpcMethod::client_usage:
     case RpcMethod::client_control:
     case RpcMethod::shrink_files:
+    case RpcMethod::try_destination:
     case RpcMethod::bootstrap:
     case RpcMethod::snapshot_file:
     case RpcMethod::pass_security:

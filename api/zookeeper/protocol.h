@@ -157,6 +157,7 @@ struct NodeOp {
   bool is_sequential() const {
     return verb == NodeVerb::create && (mode == 2 || mode == 3 || mode == 6);
   }
+  bool creates_ephemeral() const { return verb == NodeVerb::create && (mode == 1 || mode == 3); }
   bool adds_to_state() const { return verb != NodeVerb::remove && verb != NodeVerb::check; }
 
   friend bool operator==(const NodeOp&, const NodeOp&) = default;

@@ -38,8 +38,8 @@ class Loop {
   boost::asio::io_context& context() { return context_; }
   Executor executor() { return context_.get_executor(); }
 
-  /// Runs the loop on the calling thread until stop(); at most once. The loop keeps running when
-  /// there is no work. If stop() was called before, it returns at once.
+  /// Runs the loop on the calling thread until stop(). The loop keeps running when there is no
+  /// work. After a stop() it returns at once, unless run_ready() was called since.
   void run();
   /// Runs all handlers that are ready and the end-of-turn work they cause, without waiting; returns
   /// the number of handlers run. Used instead of run() by tests and to drain the loop at shutdown.

@@ -12,16 +12,16 @@
 #include <utility>
 
 #include "api/formats/archive/archive_writer.h"
+#include "api/model/federation_report.h"
 #include "base/core/printable.h"
 #include "base/core/units.h"
 #include "base/core/utc.h"
-#include "base/run/clock.h"
 #include "cli/commands/backup/backup_client.h"
 #include "cli/commands/cluster/snapshot_restore.h"
 #include "cli/commands/command.h"
 #include "cli/commands/progress.h"
-#include "cli/offline/backup_source.h"
-#include "daemon/backup/replay.h"
+#include "cli/offline/backup_state.h"
+#include "cli/offline/part/restore_part.h"
 #include "daemon/backup/state_file.h"
 
 namespace conclave::cli {
@@ -29,57 +29,16 @@ namespace {
 
 namespace backup = daemon::backup;
 
-const FlagSpec private_key_flag{"private-key", false, "PEM file that decrypts; may be repeated"};
-
-std::string work_directory(const Terminal& terminal) {
-  const std::string named = terminal.environment("TMPDIR").value_or("");
-  return named.empty() ? "/tmp" : named;
-}
-
-Result<std::optional<Nanos>> restore_target(const ParsedFlags& flags) {
-  const auto text = flags.value("to");
-  if (!text) return std::nullopt;
-  if (const auto time = parse_time(*text, system_clock().wall_now())) return *time;
-  return refuse(
-      "-to must be a time with a zone, such as 2026-12-27T03:14:00Z, or one before now, "
-      "such as -10m");
-}
-
-/// Runs `work` with a progress line, and then prints the damage that it met.
-template <class Work>
-auto read_backups(Terminal& terminal, ClusterBackups& backups, bool& has_damage, Work work) {
-  backup::Reading reading{backups.repository, backups.inventory, work_directory(terminal)};
-  std::optional<Progress> progress;
-  reading.expect = [&](std::uint64_t bytes) {
-    progress.emplace(terminal.err, "Reading").set_total(bytes);
-  };
-  reading.fetched = [&](std::uint64_t bytes) {
-    if (progress) progress->add(bytes);
-  };
-  auto result = work(reading);
-  progress.reset();
-  for (const std::string& damage : reading.damage) {
-    if (result || !result.error().message.starts_with(damage))
-      terminal.err << "Warning: " << printable(damage) << "\n";
-  }
-  has_damage |= !reading.damage.empty();
-  return result;
-}
-
-std::string describe(const ClusterBackups& backups, const backup::BuiltState& state) {
-  return fmt::format(
-      "the state of {} of cluster {}\nSnapshot: {}, later log entries: {}{}",
-      format_utc(state.time), backups.title(), format_utc(state.snapshot_time), state.changes,
-      state.changes == 0 ? "" : ", the last at " + format_utc(state.last_change_time));
-}
+/// A larger state is sent to a server as it is, since compressing it takes longer than a LAN does.
+constexpr std::uint64_t compressed_upload_bytes_max = 256 << 20;
 
 /// Leaves `archive` at its beginning.
 Result<void> pack(backup::BuiltState state, SizedFile& archive, const std::string& name,
-                  std::ostream& err) {
+                  api::Compression compression, std::ostream& err) {
   Progress progress(err, "Packing");
   progress.set_total(state.meta.size);
-  api::ArchiveWriter writer(state.meta, std::move(state.file),
-                            state.time / std::chrono::seconds(1));
+  api::ArchiveWriter writer(state.meta, std::move(state.file), state.time / std::chrono::seconds(1),
+                            compression);
   for (;;) {
     const std::uint64_t before = writer.state_bytes_read();
     CONCLAVE_TRY_ASSIGN(const std::string more, writer.next());
@@ -93,26 +52,17 @@ Result<void> pack(backup::BuiltState state, SizedFile& archive, const std::strin
 }
 
 /// Into -output, or else into a temporary file.
-Result<SizedFile> build_archive(const Invocation& call) {
-  CONCLAVE_TRY_ASSIGN(const auto target, restore_target(call.flags));
+Result<SizedFile> build_archive(const Invocation& call, backup::BuiltState state) {
   const auto output = call.flags.value("output");
-  if (output && call.flags.is_on("dry-run"))
-    return refuse("-output restores nothing, so it takes no -dry-run");
-  if (output && path_exists(*output)) return refuse(*output + " exists already");
-  // A rebuilt cluster must not take its own, empty backups for those of the lost one.
-  CONCLAVE_TRY_ASSIGN(ClusterBackups backups, find_one_cluster(call, Unnamed::any));
-  bool has_damage = false;
-  const auto build = [&](backup::Reading& reading) { return build_state(reading, target); };
-  CONCLAVE_TRY_ASSIGN(auto state, read_backups(call.terminal, backups, has_damage, build));
-  call.out << "Built " << describe(backups, state) << std::endl;
-  if (!target && !backups.shortfall.empty()) return refuse(backups.shortfall + "; or give -to");
-
+  const auto compression = output || state.meta.size <= compressed_upload_bytes_max
+                               ? api::Compression::fast
+                               : api::Compression::none;
   const std::string directory = work_directory(call.terminal);
   SizedFile archive;
   CONCLAVE_TRY_ASSIGN(archive.file, output ? open_file(*output, O_RDWR | O_CREAT | O_EXCL)
                                            : backup::unnamed_file(directory));
-  auto packed =
-      pack(std::move(state), archive, output.value_or("a file in " + directory), call.err);
+  auto packed = pack(std::move(state), archive, output.value_or("a file in " + directory),
+                     compression, call.err);
   if (output && packed && ::fsync(archive.file.get()) != 0)
     packed = fail_errno("sync", *output, errno);
   if (output && !packed) ::unlink(output->c_str());
@@ -123,39 +73,25 @@ Result<SizedFile> build_archive(const Invocation& call) {
 Result<void> verify_backups(const Invocation& call) {
   CONCLAVE_TRY_ASSIGN(ClusterBackups backups, find_one_cluster(call, Unnamed::own));
   const backup::Inventory& inventory = backups.inventory;
-  const backup::StoredSnapshot& newest = inventory.snapshots.back();
-  std::span snapshots(inventory.snapshots);
-  std::span pieces(inventory.incrementals);
   const bool checks_all = call.flags.is_on("all");
-  if (!checks_all) {
-    snapshots = snapshots.last(1);
-    pieces = {
-        std::ranges::upper_bound(pieces, newest.position, {}, &backup::StoredIncremental::through),
-        pieces.end()};
+  backup::Verified latest;
+  CONCLAVE_TRY_ASSIGN(
+      const bool has_damage,
+      read_backups(call.terminal, backups, [&](backup::Reading& reading) -> Result<void> {
+        if (checks_all)
+          CONCLAVE_TRY(check_objects(reading, inventory.snapshots, inventory.incrementals));
+        CONCLAVE_TRY_ASSIGN(latest, verify_latest(reading));
+        return {};
+      }));
+  if (checks_all || !latest.built) {
+    call.out << fmt::format("Read snapshots: {}, pieces of changes: {}{}\n",
+                            checks_all ? inventory.snapshots.size() : 1,
+                            checks_all ? inventory.incrementals.size() : latest.pieces,
+                            latest.built ? "" : " (only checksums, without -private-key)");
   }
-  const auto is_encrypted = [](const auto& one) { return one.is_encrypted; };
-  const bool can_build =
-      backups.repository.decrypts() ||
-      (std::ranges::none_of(snapshots, is_encrypted) && std::ranges::none_of(pieces, is_encrypted));
-  bool has_damage = false;
-  if (checks_all || !can_build) {
-    const auto check = [&](backup::Reading& reading) {
-      return check_objects(reading, snapshots, pieces);
-    };
-    CONCLAVE_TRY(read_backups(call.terminal, backups, has_damage, check));
-    call.out << fmt::format("Read snapshots: {}, pieces of changes: {}{}\n", snapshots.size(),
-                            pieces.size(),
-                            can_build ? "" : " (only checksums, without -private-key)");
-  }
-  if (can_build) {
-    const auto build = [](backup::Reading& reading) { return build_state(reading, std::nullopt); };
-    CONCLAVE_TRY_ASSIGN(const auto state, read_backups(call.terminal, backups, has_damage, build));
-    call.out << "Built " << describe(backups, state) << "\n";
-  } else {
-    const backup::Reach reach = reach_of(newest, inventory.incrementals);
-    CONCLAVE_TRY(check_reach(reach, std::nullopt, inventory));
-    call.out << "They reach until " << format_utc(reach.until) << "\n";
-  }
+  call.out << (latest.built ? "Built " + describe(backups, *latest.built)
+                            : "They reach until " + format_utc(latest.until))
+           << "\n";
   const auto windows = windows_of(inventory);
   for (std::size_t i = 1; checks_all && i < windows.size(); ++i) {
     call.out << fmt::format("Gap from {} to {}\n", format_utc(windows[i - 1].until),
@@ -167,15 +103,43 @@ Result<void> verify_backups(const Invocation& call) {
   return {};
 }
 
+Result<void> check_output(const ParsedFlags& flags) {
+  const auto output = flags.value("output");
+  if (!output) return {};
+  for (const char* name : {"dry-run", "keyspace", "grace"}) {
+    if (flags.value(name))
+      return refuse(fmt::format("-output restores nothing, so it takes no -{}", name));
+  }
+  if (path_exists(*output)) return refuse(*output + " exists already");
+  return {};
+}
+
+/// A script may mean it, for a staging cluster, so this only warns.
+void warn_of_other_datacenter(const Invocation& call, const ClusterBackups& backups) {
+  const auto own = call.client().get<api::FederationReport>("/v1/operator/datacenters");
+  if (!own || backups.datacenter.empty() || own->datacenter == backups.datacenter) return;
+  call.err << printable(fmt::format("Warning: these are backups of {}, and this cluster is {}",
+                                    backups.datacenter, own->datacenter))
+           << "\n";
+}
+
 Result<int> run_backup_restore(const Invocation& call) {
-  CONCLAVE_TRY_ASSIGN(const auto archive, build_archive(call));
-  if (const auto output = call.flags.value("output")) {
+  CONCLAVE_TRY(check_moment(call.flags));
+  CONCLAVE_TRY(check_output(call.flags));
+  CONCLAVE_TRY_ASSIGN(const auto part, chosen_part(call.flags));
+  // A rebuilt cluster must not take its own, empty backups for those of the lost one.
+  CONCLAVE_TRY_ASSIGN(ClusterBackups backups, find_one_cluster(call, Unnamed::any));
+  CONCLAVE_TRY_ASSIGN(auto state, build_moment(call, backups));
+  const auto output = call.flags.value("output");
+  if (!output && !backups.is_own) warn_of_other_datacenter(call, backups);
+  if (part) return restore_part(call, *part, std::move(state.file));
+  CONCLAVE_TRY_ASSIGN(const auto archive, build_archive(call, std::move(state)));
+  if (output) {
     call.out << "Saved it in " << *output << "\n";
     return exit_ok;
   }
-  const auto restored =
-      restore_archive(call.terminal, call.client(), archive, call.flags.is_on("dry-run"));
-  return restored ? exit_ok : complain(call.terminal, restored.error().message);
+  const auto restored = restore_archive(call, archive);
+  return restored ? *restored : complain(call.terminal, restored.error().message);
 }
 
 const DeclaredCommand backup_restore_command({
@@ -183,16 +147,16 @@ const DeclaredCommand backup_restore_command({
     .summary = "Restore the latest state, or that of a point in time",
     .help = R"(
   Builds the latest state, or that of a point in time, from scheduled backups. Then it replaces the
-  whole content of the cluster with it, as `snapshot restore` does.
+  whole content of the cluster with it, or with -keyspace a part, as `snapshot restore` does.
 
       $ conclave backup restore -dry-run -to 2026-12-27T03:14:00Z
       $ conclave backup restore -from s3://acme-backups/conclave -private-key backup.key
+      $ conclave backup restore -to=-1m -keyspace etcd -prefix /registry/ -match '/shop(/|$)'
       $ conclave backup restore -to=-10m -output then.snap)",
-    .flags = with_source_flags({{"to", false,
-                                 "a time in RFC 3339, or one before now such as -10m [the latest]"},
-                                private_key_flag,
-                                {"dry-run", true, "only show what a restore would do"},
-                                {"output", false, "write a snapshot file instead of restoring"}}),
+    .flags = with_source_flags(
+        with_restore_flags({moment_flag,
+                            private_key_flag,
+                            {"output", false, "write a snapshot file instead of restoring"}})),
     .arguments = no_backup_arguments,
     .error_prefix = "Error! ",
     .run = run_backup_restore,

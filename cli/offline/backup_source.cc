@@ -63,7 +63,7 @@ Result<std::vector<ClusterBackups>> find_backups(const Invocation& call, Unnamed
   std::string wanted = call.flags.text("cluster");
   api::BackupReport own;
   if (!call.flags.value("from")) {
-    const auto report = call_backups(call.client(), "GET");
+    const auto report = read_backups_anyhow(call);
     if (!report)
       return fail("without -from, the cluster must name its destination", report.error());
     if (!report->schedule)

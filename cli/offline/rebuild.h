@@ -6,8 +6,8 @@
 /// back.
 ///
 /// What is assumed: entries at the end of the log that may not have been committed are kept. What
-/// other servers had acknowledged and this one never got is lost. The revision goes 2^40 ahead, as
-/// after a restore, because nobody can know how far it had gone. Damaged rows are left out
+/// other servers had acknowledged and this one never got is lost. Counters and locks follow the
+/// rules of a restore, because it is unknown how far the others had gone. Damaged rows are left out
 /// (salvage.h).
 
 #include <cstdint>
@@ -21,6 +21,8 @@
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
 #include "cli/commands/progress.h"
+#include "cli/offline/staged_files.h"
+#include "cli/offline/succession.h"
 #include "daemon/store/store.h"
 #include "raft/core/types.h"
 #include "raft/wal/recovery.h"
@@ -37,7 +39,9 @@ class Survivor {
   struct Findings {
     bool is_interrupted = false;
     std::string node_id;
+    std::string cluster_id;
     std::uint64_t recovery_epoch = 0;
+    api::BackupSchedule backups;
     raft::Index state_index;  ///< Of the checkpoint.
     raft::Index last_index;   ///< Of the log, or the state's if the log does not reach it.
     raft::Term last_term;
@@ -49,11 +53,12 @@ class Survivor {
     std::vector<std::string> damaged_rows;  ///< The keys of the state's rows that are left out.
     /// After build(): the keys of the rows that are left out because they refer to those.
     std::vector<std::string> dependent_rows;
+    std::vector<std::string> notes;  ///< After build(): see settle_lineage().
   };
   const Findings& findings() const { return findings_; }
 
   /// Builds the new state and log beside what is there; not if that was done and interrupted.
-  Result<void> build(Progress& progress);
+  Result<void> build(const Succession& succession, Progress& progress);
   /// Moves what is there out of the way, and what was built into its place; where to.
   Result<std::string> put_in_place();
 
@@ -65,10 +70,8 @@ class Survivor {
   Result<void> open_store(std::string directory);
   Result<void> switch_to_intact_rows();
   Result<void> apply_entries(Progress& progress);
-  Result<void> build_state(Progress& progress);
-  Result<void> build_log() const;
-  std::string staging() const { return data_dir_ + "/recovery"; }
-  raft::Configuration alone() const;
+  bool has_every_write() const;
+  StagedLog new_log(Lineage lineage) const;
 
   const std::string data_dir_;
   const Descriptor lock_;
@@ -77,10 +80,6 @@ class Survivor {
   Metrics metrics_;
   std::unique_ptr<daemon::GenerationStore> store_;
   raft::SalvagedLog log_;
-  raft::Incarnation incarnation_{};
 };
-
-/// True between the two: the agent must not start with what it finds.
-bool rebuild_was_interrupted(const std::string& data_dir);
 
 }  // namespace conclave::cli

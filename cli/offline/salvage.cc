@@ -11,7 +11,7 @@
 #include "api/zookeeper/path.h"
 #include "base/run/file.h"
 #include "daemon/command/feature_level.h"
-#include "daemon/state/restore.h"
+#include "daemon/state/restore/restamping.h"
 #include "daemon/store/damage.h"
 #include "daemon/store/generation_builder.h"
 #include "daemon/tables/acl.h"

@@ -51,11 +51,16 @@ Result<SavedState> unpack_snapshot(const std::string& path) {
   return state;
 }
 
-Result<void> visit_state(Descriptor file, const StateVisitor& visitor) {
+Result<bool> is_consul_state(const Descriptor& file) {
   std::string head(64, '\0');
   CONCLAVE_TRY_ASSIGN(const std::size_t got, read_at(file.get(), head, 0, "state.bin"));
   head.resize(got);
-  if (daemon::begins_as_consul_state(head)) {
+  return daemon::begins_as_consul_state(head);
+}
+
+Result<void> visit_state(Descriptor file, const StateVisitor& visitor) {
+  CONCLAVE_TRY_ASSIGN(const bool is_consul, is_consul_state(file));
+  if (is_consul) {
     daemon::ConsulRecordStream records(visitor.consul_record);
     CONCLAVE_TRY(feed_file(file, "state.bin", records));
     return records.finish();

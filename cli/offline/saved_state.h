@@ -21,6 +21,8 @@ struct SavedState {
 };
 Result<SavedState> unpack_snapshot(const std::string& path);
 
+Result<bool> is_consul_state(const Descriptor& file);
+
 /// Only one of the two functions is called for a state. An error ends the visit.
 struct StateVisitor {
   std::function<Result<void>(std::string_view key, std::string_view row)> own_row;

@@ -43,12 +43,13 @@ struct AssignmentCall {
   std::uint64_t term = 0;
   std::string assignee = {};  ///< A node id; "" = none.
   Progress progress = {};
+  Nanos now{};  ///< The leader's BackupClock; zero below feature level 9.
 
   static constexpr auto fields() {
     using api::field;
-    return api::FieldTable{field(1, "Term", &AssignmentCall::term),
-                           field(2, "Maker", &AssignmentCall::assignee),
-                           field(3, "Progress", &AssignmentCall::progress)};
+    return api::FieldTable{
+        field(1, "Term", &AssignmentCall::term), field(2, "Maker", &AssignmentCall::assignee),
+        field(3, "Progress", &AssignmentCall::progress), field(4, "Now", &AssignmentCall::now)};
   }
 };
 

@@ -4,14 +4,19 @@
 
 #include <algorithm>
 #include <chrono>
+#include <span>
 #include <tuple>
 #include <utility>
 
 #include "base/core/assert.h"
 #include "base/core/utc.h"
+#include "base/run/file.h"
 #include "base/run/log.h"
 #include "base/run/sleep.h"
+#include "daemon/backup/backup_clock.h"
+#include "daemon/backup/destination.h"
 #include "daemon/backup/guarded_store.h"
+#include "daemon/state/state_machine.h"
 #include "daemon/tables/single_rows.h"
 #include "raft/core/configuration.h"
 
@@ -30,6 +35,9 @@ constexpr int look_again_intervals = 60;
 constexpr Nanos retry_delay_max = 1min;
 constexpr Nanos shipment_stalled = 30s;
 constexpr Nanos last_shipment_max = 2s;
+constexpr std::size_t keyring_bytes_max = 64 << 10;
+/// The newest of them are reported.
+constexpr std::size_t windows_max = 100;
 
 /// What an assignment is for. A purge ends it, and with it any upload of older changes.
 auto target_of(const api::BackupState& state) {
@@ -40,8 +48,9 @@ auto target_of(const api::BackupState& state) {
 
 }  // namespace
 
-BackupRunner::BackupRunner(const Parts& parts, ChangeLog& log)
+BackupRunner::BackupRunner(const Parts& parts, const Clock& clock, ChangeLog& log)
     : parts_(parts),
+      clock_(clock),
       log_(log),
       failures_(parts.metrics.counter("conclave.backup.failures",
                                       "Snapshots and shipments of changes that failed here.")),
@@ -73,7 +82,7 @@ void BackupRunner::follow(const api::BackupState& state) {
   if (!assignment_) assignment_ = std::make_shared<Assignment>();
   if (assignment_->state.requests != state.requests) {
     // An operator is waiting, and may have repaired the storage.
-    for (Attempts* kind : {&assignment_->shipping, &assignment_->snapshots})
+    for (Attempts* kind : {&assignment_->shipping, &assignment_->snapshots, &assignment_->tests})
       *kind = {.began = kind->began};
     assignment_->prune_error.clear();
   }
@@ -85,9 +94,9 @@ bool BackupRunner::is_snapshot_scheduled(const Assignment& assignment) const {
   if (!last || last->request < assignment.state.requests) return true;
   // Whatever the wall clocks say, so that a wrong one cannot rush through the retention.
   if (assignment.snapshot_began &&
-      parts_.clock.boot_now() - *assignment.snapshot_began < assignment.timing.interval)
+      clock_.boot_now() - *assignment.snapshot_began < assignment.timing.interval)
     return false;
-  const Nanos age = parts_.clock.wall_now() - parse_utc(last->time).value_or(Nanos{});
+  const Nanos age = clock_.wall_now() - parse_utc(last->time).value_or(Nanos{});
   // A snapshot from the future was made before a clock was corrected.
   return std::chrono::abs(age) >= assignment.timing.interval;
 }
@@ -102,7 +111,7 @@ void BackupRunner::work(const api::BackupState& state, const api::BackupTiming& 
 void BackupRunner::begin_what_is_due() {
   CONCLAVE_ASSERT_WHY(assignment_ && !*assignment_->has_ended, "only the assigned server works");
   Assignment& assignment = *assignment_;
-  const Nanos now = parts_.clock.boot_now();
+  const Nanos now = clock_.boot_now();
   const auto begin = [&](Attempts Assignment::* kind, Attempt run) {
     (assignment.*kind).began = now;
     parts_.main.spawn("backup", attempt(assignment_, kind, run));
@@ -116,11 +125,15 @@ void BackupRunner::begin_what_is_due() {
       !assignment.ends_at && (assignment.gap || is_snapshot_scheduled(assignment))) {
     begin(&Assignment::snapshots, &BackupRunner::make_snapshot);
   }
+  if (!assignment.snapshots.began && !assignment.tests.began && now >= assignment.tests.next_at &&
+      assignment.shipped && !assignment.gap && !assignment.ends_at && is_test_due(assignment)) {
+    begin(&Assignment::tests, &BackupRunner::test_latest);
+  }
 }
 
 Task<void> BackupRunner::attempt(SharedAssignment assignment, Attempts Assignment::* kind,
                                  Attempt run) {
-  const Nanos began = parts_.clock.boot_now();
+  const Nanos began = clock_.boot_now();
   const Result<void> done = co_await (this->*run)(assignment);
   Attempts& attempts = (*assignment).*kind;
   CONCLAVE_ASSERT_WHY(attempts.began.has_value(), "attempts of one kind do not overlap");
@@ -133,13 +146,14 @@ Task<void> BackupRunner::attempt(SharedAssignment assignment, Attempts Assignmen
                            (kind == &Assignment::shipping ? assignment->timing.ship_interval : 0s)};
     co_return;
   }
-  const char* const what = kind != &Assignment::shipping ? "make a snapshot"
-                           : assignment->shipped         ? "ship changes"
-                                                         : "use the destination";
+  const char* const what = kind == &Assignment::tests       ? "test the backups"
+                           : kind == &Assignment::snapshots ? "make a snapshot"
+                           : assignment->shipped            ? "ship changes"
+                                                            : "use the destination";
   std::string error = fmt::format("cannot {}: {}", what, done.error().message);
   if (attempts.error.empty() || attempts.delay == retry_delay_max) log_warn("backup", "{}", error);
   failures_.add();
-  const Nanos now = parts_.clock.boot_now();
+  const Nanos now = clock_.boot_now();
   attempts.error = std::move(error);
   attempts.delay = std::clamp<Nanos>(2 * attempts.delay, 1s, retry_delay_max);
   // A large snapshot that keeps failing must not occupy the disk all the time.
@@ -148,16 +162,21 @@ Task<void> BackupRunner::attempt(SharedAssignment assignment, Attempts Assignmen
 }
 
 Result<std::shared_ptr<Repository>> BackupRunner::open(const Assignment& assignment) const {
-  const api::BackupSchedule& schedule = assignment.state.schedule;
-  api::StoreAccess access{.destination = schedule.destination, .cancelled = assignment.has_ended};
-  if (!schedule.access_key_id.empty()) {
-    auto secret = parts_.seal.reveal_text(schedule.secret_access_key);
-    if (!secret) return fail(ErrorCode::failed, "this server cannot decrypt the secret access key");
-    access.credentials = {schedule.access_key_id, std::move(*secret), {}};
-  }
-  CONCLAVE_TRY_ASSIGN(auto store, open_guarded_store(std::move(access)));
-  return std::make_shared<Repository>(std::move(store), parts_.cluster_id(),
-                                      Keys{.public_key = schedule.public_key});
+  return open_repository(assignment.state.schedule, parts_.seal, parts_.cluster_id(),
+                         assignment.has_ended);
+}
+
+bool BackupRunner::has_restore_rules() const {
+  return feature_level(parts_.store.make_reader()->open().rows()) >= restore_rules_level;
+}
+
+ClusterSecrets BackupRunner::secrets_of(const api::BackupState& state) const {
+  if (state.schedule.public_key.empty()) return {};
+  ClusterSecrets secrets{
+      .keyring = read_file(parts_.data_dir + "/keyring", keyring_bytes_max).value_or(""),
+      .schedule = state.schedule};
+  for (std::string& key : parts_.seal.keys()) secrets.seal_keys.push_back({std::move(key)});
+  return secrets;
 }
 
 void BackupRunner::open_gap(Assignment& assignment) {
@@ -183,9 +202,13 @@ Task<Result<void>> BackupRunner::look_up(SharedAssignment assignment) {
   if (reach.position > Position{parts_.epoch(), log_.through()})
     co_return co_await refuse_other_history(assignment);
   assignment->look_again_at =
-      parts_.clock.boot_now() + look_again_intervals * assignment->timing.ship_interval;
-  assignment->restorable_until = reach.until;
-  if (*found && !assignment->met_other_history &&
+      clock_.boot_now() + look_again_intervals * assignment->timing.ship_interval;
+  // Times from a clock that was ahead would stick to all later changes of that snapshot.
+  const bool is_ahead =
+      std::max(reach.until, assignment->shipped_until) > clock_.wall_now() + clock_step_patience;
+  if (is_ahead) assignment->shipped_until = {};
+  assignment->restorable_until = is_ahead ? Nanos{} : reach.until;
+  if (*found && !assignment->met_other_history && !is_ahead &&
       Position{parts_.epoch(), log_.after()} <= reach.position) {
     assignment->shipped = log_.after();
   } else {
@@ -215,7 +238,10 @@ Task<Result<void>> BackupRunner::put(SharedAssignment assignment, ChangeLog::Cut
   CONCLAVE_ASSERT_WHY(cut.after <= cut.through,
                       "an incremental backup does not end before it begins");
   const StoredIncremental incremental{
-      {parts_.epoch(), cut.through}, cut.after, std::max(cut.until, assignment->shipped_until)};
+      {parts_.epoch(), cut.through},
+      cut.after,
+      std::max(std::min(cut.until, ceil_to_ms(clock_.wall_now() + clock_tolerance)),
+               assignment->shipped_until)};
   const Result<void> stored = co_await shipper_.run<Result<void>>(
       [repository = assignment->repository, incremental, changes = std::move(cut.changes)] {
         return repository->put_incremental(incremental, changes);
@@ -235,12 +261,12 @@ Task<Result<void>> BackupRunner::ship(SharedAssignment assignment) {
   const bool can_confirm = !assignment->ends_at && !parts_.replica.leader().leader_id.empty();
   const bool is_settled =
       can_confirm && !assignment->gap && !assignment->snapshots.began && !log_.before_restore();
-  if (!assignment->shipped ||
-      (is_settled && parts_.clock.boot_now() >= assignment->look_again_at)) {
+  if (!assignment->shipped || assignment->shipped_until > clock_.wall_now() + clock_step_patience ||
+      (is_settled && clock_.boot_now() >= assignment->look_again_at)) {
     if (auto looked = co_await look_up(assignment); !looked) co_return looked;
   }
   // After the barrier, this server has every write that was acknowledged before it.
-  const Nanos asked = std::chrono::floor<std::chrono::milliseconds>(parts_.clock.wall_now());
+  const Nanos asked = std::chrono::floor<std::chrono::milliseconds>(clock_.wall_now());
   bool is_current = false;
   if (can_confirm)
     is_current = (co_await parts_.replica.read_permit(Consistency::standard)).has_value();
@@ -275,23 +301,24 @@ Task<Result<void>> BackupRunner::make_snapshot(SharedAssignment assignment) {
                                (usage.data_bytes + parts_.free_space_min_bytes) / 1'000'000 + 1));
   }
 
-  const Nanos began = parts_.clock.boot_now();
+  const Nanos began = clock_.boot_now();
+  const Nanos now = clock_.wall_now();
   const StoredSnapshot snapshot{
       .position = {parts_.epoch(), parts_.store.applied().index},
-      .time = ceil_to_ms(std::max(parts_.clock.wall_now(), log_.last_time())),
+      .time = ceil_to_ms(std::clamp(log_.last_time(), now, now + clock_tolerance)),
       .fills_gap = !is_snapshot_scheduled(*assignment)};
   const auto job = std::make_shared<SnapshotJob>(
       parts_.clock,
-      SnapshotJob::Order{
-          .snapshot = snapshot,
-          .retention = {state.schedule.retain, assignment->timing.max_age,
-                        assignment->timing.interval},
-          .now = std::min(snapshot.time, log_.last_time() + assignment->timing.interval),
-          .path = parts_.snapshots.new_path(),
-          .configuration = raft::encode_configuration(parts_.raft.configuration()),
-          .datacenter = parts_.datacenter,
-          .server = parts_.node_name,
-          .estimated_bytes = usage.data_bytes});
+      SnapshotJob::Order{.snapshot = snapshot,
+                         .retention = {state.schedule.retain, assignment->timing.max_age,
+                                       assignment->timing.interval},
+                         .now = snapshot.time,
+                         .path = parts_.snapshots.new_path(),
+                         .configuration = raft::encode_configuration(parts_.raft.configuration()),
+                         .datacenter = parts_.datacenter,
+                         .server = parts_.node_name,
+                         .estimated_bytes = usage.data_bytes,
+                         .secrets = secrets_of(state)});
   CONCLAVE_ASSERT_WHY(assignment->job == nullptr, "an assignment makes one snapshot at a time");
   assignment->job = job;
   auto running = snapshotter_.run<Result<std::uint64_t>>(
@@ -307,15 +334,18 @@ Task<Result<void>> BackupRunner::make_snapshot(SharedAssignment assignment) {
     assignment->gap.reset();
     assignment->restorable_until = std::max(snapshot.time, assignment->shipped_until);
   }
-  const auto duration =
-      std::chrono::ceil<std::chrono::milliseconds>(parts_.clock.boot_now() - began);
-  const api::BackupSummary made{.name = repository->path(snapshot.folder()),
-                                .time = format_utc(snapshot.time),
-                                .server = parts_.node_name,
-                                .index = snapshot.position.index,
-                                .bytes = *bytes,
-                                .duration = format_duration(duration),
-                                .request = state.requests};
+  const auto duration = std::chrono::ceil<std::chrono::milliseconds>(clock_.boot_now() - began);
+  api::BackupSummary made{.name = repository->path(snapshot.folder()),
+                          .time = format_utc(snapshot.time),
+                          .server = parts_.node_name,
+                          .index = snapshot.position.index,
+                          .bytes = *bytes,
+                          .duration = format_duration(duration),
+                          .request = state.requests};
+  const std::span windows(job->windows());
+  for (const Window& one :
+       windows.last(has_restore_rules() ? std::min(windows.size(), windows_max) : 0))
+    made.windows.push_back({format_utc(one.from), format_utc(one.until)});
   log_info("backup", "stored and verified {} ({} bytes) in {}", made.name, made.bytes,
            made.duration);
   assignment->snapshot_began = began;
@@ -340,13 +370,13 @@ std::optional<Progress> BackupRunner::progress() const {
                     .restorable_until = assignment.restorable_until};
   if (assignment.job) progress.running = assignment.job->activity();
   const bool is_stalled = assignment.shipping.began &&
-                          parts_.clock.boot_now() - *assignment.shipping.began > shipment_stalled;
+                          clock_.boot_now() - *assignment.shipping.began > shipment_stalled;
   const std::string stall =
       is_stalled ? fmt::format("cannot ship changes: {} does not answer",
                                destination_subject(assignment.state.schedule.destination))
                  : "";
-  for (const auto* error :
-       {&assignment.shipping.error, &stall, &assignment.snapshots.error, &assignment.prune_error}) {
+  for (const auto* error : {&assignment.shipping.error, &stall, &assignment.snapshots.error,
+                            &assignment.prune_error, &assignment.tests.error}) {
     if (progress.error.empty()) progress.error = *error;
   }
   return progress;
@@ -354,7 +384,7 @@ std::optional<Progress> BackupRunner::progress() const {
 
 bool BackupRunner::ship_rest() {
   if (!assignment_) return false;
-  const Nanos now = parts_.clock.boot_now();
+  const Nanos now = clock_.boot_now();
   if (!assignment_->ends_at) {
     assignment_->ends_at = log_.through();
     assignment_->ends_by = now + last_shipment_max;

@@ -1,9 +1,9 @@
 #pragma once
 
-/// The work of the assigned server: it ships changes and makes snapshots, each on a thread of its
-/// own. It begins by asking the destination how far the backups reach, so it needs nothing from the
-/// server before it. If its change log does not go back that far, there is a gap, and a snapshot is
-/// due. Main thread.
+/// The work of the assigned server: it ships changes on one thread, and makes and tests snapshots
+/// on another. It begins by asking the destination how far the backups reach, so it needs nothing
+/// from the server before it. If its change log does not go back that far, there is a gap, and a
+/// snapshot is due. Main thread.
 
 #include <atomic>
 #include <cstdint>
@@ -23,7 +23,8 @@ namespace conclave::daemon::backup {
 
 class BackupRunner {
  public:
-  BackupRunner(const Parts& parts, ChangeLog& log);
+  /// `clock`: the BackupClock.
+  BackupRunner(const Parts& parts, const Clock& clock, ChangeLog& log);
   ~BackupRunner() { resign(); }
 
   /// Begins whatever is due. Called several times a second while this server is assigned.
@@ -52,6 +53,7 @@ class BackupRunner {
     std::shared_ptr<Repository> repository;  ///< The shipping thread's.
     Attempts shipping;
     Attempts snapshots;
+    Attempts tests;
     std::optional<std::uint64_t> shipped;  ///< An index; nullopt = not looked up yet.
     bool met_other_history = false;
     Nanos look_again_at{};
@@ -80,8 +82,14 @@ class BackupRunner {
   Task<Result<void>> put(SharedAssignment assignment, ChangeLog::Cut cut);
   Task<Result<void>> ship(SharedAssignment assignment);
   Task<Result<void>> make_snapshot(SharedAssignment assignment);
+  bool has_restore_rules() const;
+  ClusterSecrets secrets_of(const api::BackupState& state) const;
+  // self_test.cc
+  bool is_test_due(const Assignment& assignment) const;
+  Task<Result<void>> test_latest(SharedAssignment assignment);
 
   const Parts& parts_;
+  const Clock& clock_;
   ChangeLog& log_;
   Counter& failures_;
   SharedAssignment assignment_;

@@ -5,19 +5,24 @@
 #include <utility>
 #include <vector>
 
+#include "api/cloud/object_store/destination.h"
 #include "api/cloud/object_store/envelope.h"
 #include "api/cloud/object_store/object_store.h"
 #include "api/model/backup_age.h"
 #include "api/model/record.h"
 #include "base/core/utc.h"
 #include "base/run/blocking/detached_call.h"
+#include "base/run/file.h"
 #include "base/run/log.h"
 #include "base/run/run_on.h"
 #include "base/run/run_together.h"
 #include "base/run/sleep.h"
 #include "daemon/backup/backup_runner.h"
+#include "daemon/backup/destination.h"
 #include "daemon/backup/guarded_store.h"
 #include "daemon/replica/call_leader.h"
+#include "daemon/state/state_machine.h"
+#include "daemon/tables/restore/aftermath.h"
 #include "daemon/tables/single_rows.h"
 
 namespace conclave::daemon {
@@ -35,11 +40,34 @@ constexpr Nanos overdue_grace = 10min;
 constexpr Nanos lag_max = 5min;
 constexpr Nanos risk_check_max = 5s;
 
+constexpr std::string_view unshared_reason =
+    "this server does not see the snapshot that another one has stored there";
+
+/// `snapshot`: the folder of one that another server has made; "" = none.
 Task<Result<backup::DestinationRisk>> find_risk(Loop* main, const std::string& destination,
-                                                const std::string& data_dir) {
+                                                const std::string& data_dir,
+                                                const std::string& snapshot = {}) {
+  const auto judge = [destination, data_dir, snapshot] {
+    backup::DestinationRisk risk = backup::destination_risk(destination, data_dir);
+    const auto parsed = api::parse_destination(destination);
+    const auto* directory = parsed ? std::get_if<api::DirectoryDestination>(&*parsed) : nullptr;
+    if (risk.reason.empty() && directory != nullptr && !snapshot.empty() &&
+        !path_exists(directory->path + "/" + snapshot)) {
+      risk.reason = unshared_reason;
+    }
+    return risk;
+  };
   return run_detached<backup::DestinationRisk>(
-      main, {backup::destination_subject(destination), risk_check_max},
-      [destination, data_dir] { return backup::destination_risk(destination, data_dir); });
+      main, {backup::destination_subject(destination), risk_check_max}, judge);
+}
+
+/// The windows of the last snapshot, of which the last one has grown since.
+std::vector<api::BackupWindow> restorable_windows(const api::BackupState& state,
+                                                  const std::string& until) {
+  std::vector<api::BackupWindow> windows =
+      state.last ? state.last->windows : std::vector<api::BackupWindow>();
+  if (!windows.empty()) windows.back().until = until;
+  return windows;
 }
 
 Result<void> check_backup_schedule(const api::BackupSchedule& schedule) {
@@ -68,8 +96,9 @@ api::BackupSchedule with_plain_secret(api::BackupSchedule schedule, const Seal& 
 Backups::Backups(backup::Parts parts)
     : parts_(std::move(parts)),
       reader_(parts_.store.make_reader()),
-      log_(parts_.clock),
-      runner_(std::make_unique<backup::BackupRunner>(parts_, log_)),
+      clock_(parts_.clock),
+      log_(clock_),
+      runner_(std::make_unique<backup::BackupRunner>(parts_, clock_, log_)),
       age_(parts_.metrics.gauge("conclave.backup.age_seconds",
                                 "Age of the last good snapshot, or time since backups began.")),
       interval_(parts_.metrics.gauge("conclave.backup.interval_seconds",
@@ -81,9 +110,18 @@ Backups::Backups(backup::Parts parts)
       size_(parts_.metrics.gauge("conclave.backup.size_bytes", "Size of the last good snapshot.")),
       buffered_(parts_.metrics.gauge("conclave.backup.buffer_bytes",
                                      "Changes that this server keeps until they are shipped.")),
-      unsafe_(parts_.metrics.gauge(
-          "conclave.backup.destination_unsafe",
-          "1 if the backup directory is temporary, or inside the data directory of this server.")) {
+      unsafe_(parts_.metrics.gauge("conclave.backup.destination_unsafe",
+                                   "1 if the backup directory is temporary, inside this server's "
+                                   "data directory, or not shared.")),
+      test_failed_(parts_.metrics.gauge("conclave.backup.test_failed",
+                                        "1 if the last test of the backups failed.")),
+      grace_(parts_.metrics.gauge(
+          "conclave.restore.withheld_lock_kinds",
+          "Kinds of locks that are withheld for a grace period after a restore.")) {
+  log_.set_time_of([this](const ApplyTime& time) {
+    return clock_.time_of_entry(time.wall_time, time.cluster_time_ms);
+  });
+  backup::serve_destination_trials(&parts_);
   parts_.handlers.add(api::RpcMethod::backup_duty, [this](const api::RpcPeer&, std::string body) {
     return answer_encoded(std::move(body));
   });
@@ -123,13 +161,16 @@ bool Backups::is_assigned() const {
 
 /// Returns the time until the next tick.
 Nanos Backups::tick() {
+  if (parts_.clock.boot_now() >= leader_clock_heard_at_ + assignment_lease ||
+      parts_.raft.is_leader())
+    clock_.follow_host();
   const api::BackupState state = stored_state();
   if (state.is_on() && !log_.is_on()) log_.begin(parts_.store.applied().index, state.purges);
   show(state);
   if (!state.is_on() && runner_->ship_rest()) return work_period;
   if (!state.is_on()) log_.end();
   const auto timing = api::backup_timing(state.schedule);
-  if (!state.is_on() || !timing || !is_assigned()) {
+  if (!state.is_on() || state.is_paused || !timing || !is_assigned()) {
     runner_->resign();
     return assignment_period;
   }
@@ -152,22 +193,45 @@ Task<JobResult> Backups::apply_configuration() {
   constexpr std::string_view complaint = "cannot apply the configured schedule yet";
   const auto schedule = with_sealed_secret(std::move(wanted), parts_.seal);
   if (!schedule) co_return fail(complaint, schedule.error());
+  if (const auto tried = co_await try_on_main(*schedule); !tried)
+    co_return fail(complaint, tried.error());
   Command command{.body = ChangeBackups{.schedule = *schedule}, .request_id = {}};
   const auto outcome = co_await parts_.replica.propose_as_leader(std::move(command));
   co_return outcome ? JobResult() : fail(complaint, outcome.error());
 }
 
 Task<JobResult> Backups::check_destination() {
-  const std::string destination = stored_state().schedule.destination;
-  if (checked_destination_ == destination) co_return JobResult();
-  const auto risk = co_await find_risk(&parts_.main, destination, parts_.data_dir);
+  const api::BackupState state = stored_state();
+  const std::string& destination = state.schedule.destination;
+  const bool is_of_another =
+      state.last && state.last->server != parts_.node_name && !state.is_paused;
+  const std::string snapshot = is_of_another ? state.last->name : "";
+  if (checked_ == destination + snapshot && (risk_.empty() || state.is_on())) co_return JobResult();
+  const auto risk = co_await find_risk(&parts_.main, destination, parts_.data_dir, snapshot);
   // The backups themselves report a destination that hangs. The next run checks it again.
   if (!risk) co_return JobResult();
-  checked_destination_ = destination;
-  if (!risk->reason.empty())
+  // A shared directory may show a new snapshot late, so its absence is checked again.
+  checked_ = risk->reason == unshared_reason ? "" : destination + snapshot;
+  if (std::exchange(risk_, risk->reason) != risk_ && !risk_.empty())
     log_warn("backup", "Backups to {} are unsafe: {}", destination, risk->reason);
   unsafe_.set(risk->reason.empty() ? 0 : 1);
   co_return JobResult();
+}
+
+Task<Result<std::string>> Backups::try_destination(api::BackupSchedule schedule) {
+  return run_on(parts_.main, try_on_main(std::move(schedule)));
+}
+
+Task<Result<std::string>> Backups::try_on_main(api::BackupSchedule schedule) {
+  const api::BackupState state = stored_state();
+  // Without a snapshot there is nothing to lose, and the first one tries a single server anyway.
+  const bool replaces = state.is_on() && state.last;
+  const bool is_alone = parts_.raft.configuration().servers.size() < 2;
+  if (!backup::has_other_access(schedule, state.schedule) || (!replaces && is_alone)) co_return "";
+  const backup::Trial trial = co_await backup::try_on_all_servers(&parts_, std::move(schedule));
+  if (trial.failures.empty()) co_return trial.untried;
+  if (!replaces) co_return trial.failures;
+  co_return refuse(trial.failures + ". The schedule stays as it was");
 }
 
 Task<backup::DestinationRisk> Backups::risk_of(std::string destination) {
@@ -186,6 +250,8 @@ Task<JobResult> Backups::assign(JobRun run) {
   }
   backup::AssignmentCall assignment = assignment_;
   assignment.term = parts_.raft.term().value;
+  assignment.now =
+      feature_level(reader_->open().rows()) >= restore_rules_level ? clock_.wall_now() : Nanos{};
   std::vector<Task<backup::Candidate>> calls;
   for (raft::Server& server : parts_.raft.configuration().servers)
     calls.push_back(call(std::move(server), assignment));
@@ -223,6 +289,10 @@ Task<backup::Candidate> Backups::call(raft::Server server, backup::AssignmentCal
 backup::AssignmentReply Backups::answer(backup::AssignmentCall assignment) {
   if (parts_.jobs.is_stopped()) return {};
   if (assignment.term >= assignment_.term) {
+    if (assignment.now != Nanos{} && !parts_.raft.is_leader()) {
+      clock_.follow_leader(assignment.now);
+      leader_clock_heard_at_ = parts_.clock.boot_now();
+    }
     assignment_ = std::move(assignment);
     assignment_heard_at_ = parts_.clock.boot_now();
     tick();
@@ -243,7 +313,9 @@ api::BackupReport Backups::report_of(const api::BackupState& state) const {
                            .is_configured = !configured_.destination.empty(),
                            .cluster_id = parts_.cluster_id(),
                            .last = state.last,
-                           .requests = state.requests};
+                           .requests = state.requests,
+                           .test = state.test,
+                           .is_paused = state.is_paused};
   report.schedule->secret_access_key.clear();
   const Nanos made = state.last ? parse_utc(state.last->time).value_or(Nanos{}) : Nanos{};
   Nanos until = made;
@@ -254,9 +326,14 @@ api::BackupReport Backups::report_of(const api::BackupState& state) const {
     if (progress.requests >= state.requests) report.error = progress.error;
   }
   if (until != Nanos{}) report.restorable_until = format_utc(until);
-  const auto age_of = [&](Nanos time) {
-    return std::max(parts_.clock.wall_now() - std::max(time, state.since), Nanos{});
-  };
+  report.restorable = restorable_windows(state, report.restorable_until);
+  if (state.is_paused)
+    report.error =
+        "the backups of a recovered cluster wait for `conclave operator confirm-recovery`";
+  const Nanos now = clock_.wall_now();
+  // A time in the future was read from a wrong clock.
+  const Nanos since = state.since > now + backup::clock_step_patience ? Nanos{} : state.since;
+  const auto age_of = [&](Nanos time) { return std::max(now - std::max(time, since), Nanos{}); };
   const Nanos interval = api::backup_timing(state.schedule).value_or(api::BackupTiming{}).interval;
   report.age_seconds = static_cast<std::uint64_t>(age_of(made) / 1s);
   report.is_overdue = age_of(made) > 2 * interval + overdue_grace;
@@ -273,6 +350,10 @@ void Backups::show(const api::BackupState& state) {
   lag_.set(static_cast<double>(report.lag_seconds));
   failing_.set(report.error.empty() ? 0 : 1);
   size_.set(report.last ? static_cast<double>(report.last->bytes) : 0);
+  test_failed_.set(report.test && !report.test->error.empty() ? 1 : 0);
+  const ReadSnapshot snapshot = reader_->open();
+  grace_.set(static_cast<double>(std::ranges::count_if(
+      lock_kinds, [&](LockKind kind) { return is_withheld(snapshot.rows(), kind); })));
   buffered_.set(static_cast<double>(log_.bytes()));
 }
 

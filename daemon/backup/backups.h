@@ -12,6 +12,7 @@
 #include "api/model/backup.h"
 #include "base/core/result.h"
 #include "daemon/backup/assignment.h"
+#include "daemon/backup/backup_clock.h"
 #include "daemon/backup/change_log.h"
 #include "daemon/backup/destination_risk.h"
 #include "daemon/backup/parts.h"
@@ -39,6 +40,9 @@ class Backups {
   /// Checks a client's schedule and seals its secret. Without a secret, an unchanged access key
   /// keeps the stored one.
   Task<Result<api::BackupSchedule>> accept(api::BackupSchedule schedule);
+  /// Tries a schedule's destination from every server, unless it is the present one. If a server
+  /// cannot use it, that is an error when it would replace another, else the returned warning.
+  Task<Result<std::string>> try_destination(api::BackupSchedule schedule);
   /// Judges a destination as this server sees it.
   Task<backup::DestinationRisk> risk_of(std::string destination);
   /// On the leader, after backups were turned off: waits a few seconds for the last shipment.
@@ -51,6 +55,7 @@ class Backups {
   Task<JobResult> apply_configuration();
   Task<JobResult> check_destination();
   Task<backup::DestinationRisk> risk_on_main(std::string destination);
+  Task<Result<std::string>> try_on_main(api::BackupSchedule schedule);
   Task<JobResult> assign(JobRun run);
   Task<backup::Candidate> call(raft::Server server, backup::AssignmentCall assignment);
   backup::AssignmentReply answer(backup::AssignmentCall assignment);
@@ -64,13 +69,16 @@ class Backups {
   const backup::Parts parts_;
   const std::unique_ptr<Reader> reader_;
   api::BackupSchedule configured_;
+  backup::BackupClock clock_;
   backup::ChangeLog log_;
   const std::unique_ptr<backup::BackupRunner> runner_;
   backup::Roster roster_;              ///< While this server leads.
   backup::AssignmentCall assignment_;  ///< The leader's last word.
   Nanos assignment_heard_at_{};
   bool is_ready_ = true;
-  std::string checked_destination_;  ///< The destination that `unsafe_` describes.
+  std::string checked_;  ///< The destination and snapshot that `unsafe_` describes.
+  std::string risk_;
+  Nanos leader_clock_heard_at_ = Nanos::min();
 
   Gauge& age_;
   Gauge& interval_;
@@ -79,6 +87,8 @@ class Backups {
   Gauge& size_;
   Gauge& buffered_;
   Gauge& unsafe_;
+  Gauge& test_failed_;
+  Gauge& grace_;
 };
 
 }  // namespace conclave::daemon

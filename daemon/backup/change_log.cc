@@ -117,9 +117,9 @@ void ChangeLog::entry_applied(std::uint64_t index, const ApplyTime& time) {
     before_restore_.reset();
     on_purge_();
   }
-  last_time_ = time.wall_time;
+  last_time_ = time_of_(time);
   changes_.push_back(std::make_shared<const Change>(
-      Change{index, time.wall_time, writes_, std::exchange(has_purge_, false)}));
+      Change{index, last_time_, writes_, std::exchange(has_purge_, false)}));
   bytes_ += memory_of(*changes_.back());
   writes_.clear();
   meta_.clear();

@@ -32,6 +32,11 @@ class ChangeLog final : public ApplyObserver, private Rows {
   /// `notify` is called while a purge is applied, so before this server acknowledges it.
   void on_purge(std::function<void()> notify) { on_purge_ = std::move(notify); }
 
+  /// Without it, a change has the time that the leader wrote into its entry.
+  void set_time_of(std::function<Nanos(const ApplyTime&)> time_of) {
+    time_of_ = std::move(time_of);
+  }
+
   /// It has all changes of the entries after after(), up to through().
   std::uint64_t after() const { return after_; }
   std::uint64_t through() const { return through_; }
@@ -74,6 +79,7 @@ class ChangeLog final : public ApplyObserver, private Rows {
   const Clock& clock_;
   const std::size_t bytes_max_;
   std::function<void()> on_purge_ = [] {};
+  std::function<Nanos(const ApplyTime&)> time_of_ = &ApplyTime::wall_time;
   bool is_on_ = false;
   std::deque<SharedChange> changes_;
   std::optional<Cut> before_restore_;

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "api/cloud/object_store/object_store.h"
+#include "api/model/backup.h"
 #include "api/model/field.h"
 #include "base/core/duration.h"
 
@@ -81,7 +82,21 @@ struct ManifestPart {
   }
 };
 
-/// manifest.json, which is never encrypted.
+/// What a successor needs besides the state, whose CA and links are sealed. JSON.
+struct ClusterSecrets {
+  std::vector<api::Bytes> seal_keys = {};
+  std::string keyring = {};  ///< The file of that name; "" = the configuration has the key.
+  api::BackupSchedule schedule = {};
+
+  static constexpr auto fields() {
+    using api::field;
+    return api::FieldTable{field(0, "SealKeys", &ClusterSecrets::seal_keys),
+                           field(0, "Keyring", &ClusterSecrets::keyring),
+                           field(0, "Schedule", &ClusterSecrets::schedule)};
+  }
+};
+
+/// manifest.json, which is never encrypted as a whole.
 struct Manifest {
   static constexpr std::uint64_t current_format = 1;
 
@@ -90,13 +105,16 @@ struct Manifest {
   std::string server = {};
   std::string recipient = {};  ///< The public key's fingerprint; "" = not encrypted.
   std::vector<ManifestPart> parts = {};
+  api::Bytes secrets = {};  ///< ClusterSecrets, encrypted; empty if the snapshot is not.
 
   static constexpr auto fields() {
     using api::field;
-    return api::FieldTable{
-        field(0, "Format", &Manifest::format), field(0, "Datacenter", &Manifest::datacenter),
-        field(0, "Server", &Manifest::server), field(0, "Recipient", &Manifest::recipient),
-        field(0, "Parts", &Manifest::parts)};
+    return api::FieldTable{field(0, "Format", &Manifest::format),
+                           field(0, "Datacenter", &Manifest::datacenter),
+                           field(0, "Server", &Manifest::server),
+                           field(0, "Recipient", &Manifest::recipient),
+                           field(0, "Parts", &Manifest::parts),
+                           field(0, "Secrets", &Manifest::secrets, api::Show::omit_empty)};
   }
 };
 

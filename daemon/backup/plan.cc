@@ -27,12 +27,18 @@ std::string gap_after(const Reach& reach, const Inventory& inventory) {
   return fmt::format("the changes after log entry {} are missing", reach.position.index);
 }
 
-/// Whether `snapshot` is needed to reach back as far as the schedule promises. `kept` are newer,
-/// and the newest is first. `older` are all before it, the oldest first.
-bool spans_schedule(const StoredSnapshot& snapshot, std::span<const StoredSnapshot> kept,
+/// How much older than `later` a snapshot counts as.
+Nanos counted_gap(Nanos earlier, Nanos later, const Retention& retention) {
+  if (retention.interval == Nanos{}) return later - earlier;
+  return std::clamp(later - earlier, Nanos{}, 2 * retention.interval);
+}
+
+/// Whether `snapshot` is needed to reach back as far as the schedule promises. The newer ones that
+/// are kept span the time `kept`. `older` are all before it, the oldest first.
+bool spans_schedule(const StoredSnapshot& snapshot, Nanos kept,
                     std::span<const StoredSnapshot> older, const Retention& retention) {
   if (retention.interval == Nanos{}) return false;
-  const Nanos::rep spanned = (kept.front().time - kept.back().time) / retention.interval;
+  const Nanos::rep spanned = kept / retention.interval;
   if (std::cmp_greater_equal(spanned + 1, retention.count)) return false;
   // Intervals are fixed periods of the clock, so that each pruning chooses the same snapshots.
   const auto before = std::find_if(older.rbegin(), older.rend(),
@@ -96,16 +102,23 @@ Pruning plan_pruning(std::vector<StoredSnapshot> snapshots, Retention retention,
   Pruning plan;
   std::uint64_t regular = 0;
   std::uint64_t for_gaps = 0;
+  Nanos age{};
+  Nanos newest_age{};
+  Nanos kept_span{};
+  Nanos later = now;
   for (auto one = snapshots.rbegin(); one != snapshots.rend(); ++one) {
     if (!one->is_complete && plan.kept.empty()) continue;
     std::uint64_t& of_its_kind = one->fills_gap ? for_gaps : regular;
-    const bool is_too_old = retention.max_age != Nanos{} && now - one->time > retention.max_age;
+    age += counted_gap(one->time, std::exchange(later, one->time), retention);
+    if (plan.kept.empty()) newest_age = age;
+    const bool is_too_old = retention.max_age != Nanos{} && age > retention.max_age;
     const bool has_room = regular < retention.count && of_its_kind < retention.count;
     const std::span older(snapshots.begin(), std::prev(one.base()));
     const bool is_kept =
         plan.kept.empty() || (one->is_complete && !is_too_old &&
-                              (has_room || spans_schedule(*one, plan.kept, older, retention)));
+                              (has_room || spans_schedule(*one, kept_span, older, retention)));
     of_its_kind += is_kept ? 1 : 0;
+    if (is_kept) kept_span = age - newest_age;
     (is_kept ? plan.kept : plan.expired).push_back(std::move(*one));
   }
   CONCLAVE_ASSERT_WHY(plan.expired.empty() || !plan.kept.empty(),

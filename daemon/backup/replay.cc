@@ -8,6 +8,8 @@
 
 #include "api/formats/archive/archive_reader.h"
 #include "base/core/utc.h"
+#include "daemon/backup/backup_clock.h"
+#include "daemon/backup/prefetch.h"
 #include "daemon/backup/state_file.h"
 
 namespace conclave::daemon::backup {
@@ -16,6 +18,20 @@ namespace {
 template <class T>
 bool is_damage(const Result<T>& result) {
   return !result && result.error().code == ErrorCode::corrupt;
+}
+
+/// Decrypted, unless `decrypts` is false.
+Prefetch<std::string> parts_of(const Reading& reading, const StoredSnapshot& snapshot,
+                               const Manifest& manifest, bool decrypts) {
+  std::vector<Prefetch<std::string>::Wanted> all;
+  for (const ManifestPart& part : manifest.parts) all.push_back({all.size(), part.bytes});
+  return {std::move(all), reading.fetch_threads,
+          [&repository = reading.repository, &snapshot, &manifest,
+           decrypts](std::size_t number) -> Result<std::string> {
+            CONCLAVE_TRY_ASSIGN(std::string part, repository.get_part(snapshot, manifest, number));
+            if (!decrypts || manifest.recipient.empty()) return part;
+            return repository.decrypt(snapshot.folder(), part, manifest.recipient);
+          }};
 }
 
 Result<Descriptor> fetch_snapshot(Reading& reading, const StoredSnapshot& snapshot) {
@@ -30,12 +46,10 @@ Result<Descriptor> fetch_snapshot(Reading& reading, const StoredSnapshot& snapsh
     return error.code == ErrorCode::io ? std::unexpected(error)
                                        : repository.damaged(snapshot.folder(), error.message);
   };
+  auto parts = parts_of(reading, snapshot, manifest, true);
   for (std::size_t number = 0; number < manifest.parts.size(); ++number) {
-    CONCLAVE_TRY_ASSIGN(std::string part, repository.get_part(snapshot, manifest, number));
-    reading.fetched(part.size());
-    if (!manifest.recipient.empty()) {
-      CONCLAVE_TRY_ASSIGN(part, repository.decrypt(snapshot.folder(), part, manifest.recipient));
-    }
+    CONCLAVE_TRY_ASSIGN(const std::string part, parts.take(number));
+    reading.fetched(manifest.parts[number].bytes);
     if (const auto fed = archive.feed(part); !fed) return failure(fed.error());
   }
   const auto meta = archive.finish();
@@ -45,10 +59,9 @@ Result<Descriptor> fetch_snapshot(Reading& reading, const StoredSnapshot& snapsh
   return file;
 }
 
-Result<std::vector<Change>> fetch_changes(Reading& reading, const StoredIncremental& incremental) {
-  Repository& repository = reading.repository;
+Result<std::vector<Change>> fetch_changes(Repository& repository,
+                                          const StoredIncremental& incremental) {
   CONCLAVE_TRY_ASSIGN(std::string object, repository.get_incremental(incremental));
-  reading.fetched(object.size());
   if (incremental.is_encrypted) {
     CONCLAVE_TRY_ASSIGN(object, repository.decrypt(incremental.name(), object));
   }
@@ -62,15 +75,42 @@ Result<std::vector<Change>> fetch_changes(Reading& reading, const StoredIncremen
   return changes;
 }
 
+using ChangesPrefetch = Prefetch<std::vector<Change>>;
+
+/// The incremental backups that carry the snapshot to the target, if none is damaged.
+std::vector<ChangesPrefetch::Wanted> needed_up_to(const StoredSnapshot& snapshot,
+                                                  std::span<const StoredIncremental> incrementals,
+                                                  std::optional<Nanos> target) {
+  std::vector<ChangesPrefetch::Wanted> needed;
+  Reach reach = Reach::of(snapshot);
+  for (std::size_t i = 0; i < incrementals.size() && !(target && reach.until >= *target); ++i) {
+    if (!reach.is_continued_by(incrementals[i])) continue;
+    if (incrementals[i].through > reach.position) needed.push_back({i, incrementals[i].bytes});
+    reach.extend(incrementals[i]);
+  }
+  return needed;
+}
+
 std::uint64_t bytes_up_to(const StoredSnapshot& snapshot,
                           std::span<const StoredIncremental> incrementals,
                           std::optional<Nanos> target) {
   std::uint64_t bytes = snapshot.bytes;
-  for (const StoredIncremental& incremental : incrementals) {
-    if (incremental.through > snapshot.position) bytes += incremental.bytes;
-    if (target && incremental.until >= *target) break;
-  }
+  for (const auto& one : needed_up_to(snapshot, incrementals, target)) bytes += one.bytes;
   return bytes;
+}
+
+/// Fails if only a time from a clock that was ahead says that `target` has been reached: a later
+/// snapshot has an earlier time. `last_good` is the time before that one.
+Result<void> check_clock(const Inventory& inventory, const Reach& reach, Nanos last_good) {
+  const auto is_earlier = [&](const StoredSnapshot& later) {
+    return later.position > reach.position && later.time + clock_step_patience < reach.until;
+  };
+  const auto later = std::ranges::find_if(inventory.snapshots, is_earlier);
+  if (later == inventory.snapshots.end()) return {};
+  return fail(ErrorCode::not_found,
+              fmt::format("the leader's clock was wrong at that moment. The last moment that can "
+                          "be reached is {}, and the next one is {}",
+                          format_utc(last_good), format_utc(later->time)));
 }
 
 Result<void> check_not_merged(const std::vector<Change>& changes, std::optional<Nanos> target) {
@@ -88,15 +128,23 @@ Result<void> check_not_merged(const std::vector<Change>& changes, std::optional<
 /// stand in for a damaged one.
 Result<BuiltState> carry_forward(Reading& reading, const StoredSnapshot& snapshot, Descriptor file,
                                  std::optional<Nanos> target) {
-  StateFile state(reading.directory, std::move(file));
-  BuiltState built{.file = {}, .meta = {}, .snapshot_time = snapshot.time};
+  StateFile state(reading.directory, std::move(file), reading.memory_bytes_max);
+  BuiltState built{
+      .file = {}, .meta = {}, .snapshot_time = snapshot.time, .epoch = snapshot.position.epoch};
   Reach reach = Reach::of(snapshot);
   std::string damage;
-  for (const StoredIncremental& incremental : reading.inventory.incrementals) {
-    if (target && reach.until >= *target) break;
+  const std::vector<StoredIncremental>& incrementals = reading.inventory.incrementals;
+  ChangesPrefetch fetches(
+      needed_up_to(snapshot, incrementals, target), reading.fetch_threads,
+      [&](std::size_t i) { return fetch_changes(reading.repository, incrementals[i]); });
+  Nanos last_good = reach.until;
+  for (std::size_t i = 0; i < incrementals.size() && !(target && reach.until >= *target); ++i) {
+    const StoredIncremental& incremental = incrementals[i];
+    last_good = reach.until;
     if (!reach.is_continued_by(incremental)) continue;
     if (incremental.through > reach.position) {
-      const auto changes = fetch_changes(reading, incremental);
+      const auto changes = fetches.take(i);
+      reading.fetched(incremental.bytes);
       if (is_damage(changes)) {
         reading.damage.push_back(damage = changes.error().message);
         continue;
@@ -119,6 +167,7 @@ Result<BuiltState> carry_forward(Reading& reading, const StoredSnapshot& snapsho
     reach.extend(incremental);
   }
   CONCLAVE_TRY(check_reach(reach, target, reading.inventory, damage));
+  if (target && *target > last_good) CONCLAVE_TRY(check_clock(reading.inventory, reach, last_good));
   CONCLAVE_TRY_ASSIGN(built.meta, state.finish());
   built.file = state.release();
   built.time = target.value_or(reach.until);
@@ -135,20 +184,20 @@ Result<void> check_snapshot(Reading& reading, const StoredSnapshot& snapshot) {
     return {};
   }
   CONCLAVE_TRY_ASSIGN(const Manifest manifest, repository.get_manifest(snapshot));
+  auto parts = parts_of(reading, snapshot, manifest, false);
   for (std::size_t number = 0; number < manifest.parts.size(); ++number) {
-    CONCLAVE_TRY_ASSIGN(const std::string part, repository.get_part(snapshot, manifest, number));
-    reading.fetched(part.size());
+    CONCLAVE_TRY(parts.take(number));
+    reading.fetched(manifest.parts[number].bytes);
   }
   return {};
 }
 
-Result<void> check_incremental(Reading& reading, const StoredIncremental& incremental) {
-  if (!incremental.is_encrypted || reading.repository.decrypts()) {
-    CONCLAVE_TRY(fetch_changes(reading, incremental));
+Result<void> check_incremental(Repository& repository, const StoredIncremental& incremental) {
+  if (!incremental.is_encrypted || repository.decrypts()) {
+    CONCLAVE_TRY(fetch_changes(repository, incremental));
     return {};
   }
-  CONCLAVE_TRY(reading.repository.get_incremental(incremental));
-  reading.fetched(incremental.bytes);
+  CONCLAVE_TRY(repository.get_incremental(incremental));
   return {};
 }
 
@@ -184,9 +233,38 @@ Result<void> check_objects(Reading& reading, std::span<const StoredSnapshot> sna
     return {};
   };
   for (const StoredSnapshot& one : snapshots) CONCLAVE_TRY(note(check_snapshot(reading, one)));
-  for (const StoredIncremental& one : incrementals)
-    CONCLAVE_TRY(note(check_incremental(reading, one)));
+  std::vector<Prefetch<void>::Wanted> all;
+  for (const StoredIncremental& one : incrementals) all.push_back({all.size(), one.bytes});
+  Prefetch<void> checks(std::move(all), reading.fetch_threads, [&](std::size_t i) {
+    return check_incremental(reading.repository, incrementals[i]);
+  });
+  for (std::size_t i = 0; i < incrementals.size(); ++i) {
+    CONCLAVE_TRY(note(checks.take(i)));
+    reading.fetched(incrementals[i].bytes);
+  }
   return {};
+}
+
+Result<Verified> verify_latest(Reading& reading) {
+  const Inventory& inventory = reading.inventory;
+  if (inventory.snapshots.empty()) return fail(ErrorCode::not_found, "there is no snapshot");
+  const StoredSnapshot& newest = inventory.snapshots.back();
+  const std::span pieces(std::ranges::upper_bound(inventory.incrementals, newest.position, {},
+                                                  &StoredIncremental::through),
+                         inventory.incrementals.end());
+  const bool is_encrypted =
+      newest.is_encrypted || std::ranges::any_of(pieces, &StoredIncremental::is_encrypted);
+  Verified verified{.pieces = pieces.size()};
+  if (!is_encrypted || reading.repository.decrypts()) {
+    CONCLAVE_TRY_ASSIGN(verified.built, build_state(reading, std::nullopt));
+    verified.until = verified.built->time;
+    return verified;
+  }
+  CONCLAVE_TRY(check_objects(reading, std::span(&newest, 1), pieces));
+  const Reach reach = reach_of(newest, inventory.incrementals);
+  CONCLAVE_TRY(check_reach(reach, std::nullopt, inventory));
+  verified.until = reach.until;
+  return verified;
 }
 
 }  // namespace conclave::daemon::backup

@@ -22,6 +22,12 @@ std::vector<StoredSnapshot> complete_snapshots_in(std::span<const api::StoredObj
   return snapshots;
 }
 
+/// The storage is away or asks to try later, which says nothing about the object. A directory's I/O
+/// error may be one bad sector.
+bool may_pass(const api::ObjectStore& store, const Error& error) {
+  return error.code == ErrorCode::unavailable || (error.code == ErrorCode::io && store.is_remote());
+}
+
 }  // namespace
 
 Result<std::vector<api::StoredObject>> Repository::list(const std::string& folder,
@@ -93,10 +99,14 @@ Result<void> Repository::put_part(const StoredSnapshot& snapshot, std::string pl
   return {};
 }
 
-Result<void> Repository::put_manifest(const StoredSnapshot& snapshot, Manifest manifest) {
+Result<void> Repository::put_manifest(const StoredSnapshot& snapshot, Manifest manifest,
+                                      const ClusterSecrets& secrets) {
   manifest.format = Manifest::current_format;
   if (encrypts()) {
     CONCLAVE_TRY_ASSIGN(manifest.recipient, api::recipient_fingerprint(keys_.public_key));
+  }
+  if (encrypts() && !secrets.seal_keys.empty()) {
+    CONCLAVE_TRY_ASSIGN(manifest.secrets.data, as_stored(api::to_json(secrets)));
   }
   return put_and_compare(snapshot.folder() + manifest_name, api::to_json(manifest) + "\n");
 }
@@ -111,14 +121,29 @@ Result<void> Repository::prune(Retention retention, Nanos now) {
   CONCLAVE_TRY_ASSIGN(const auto snapshots, list(snapshots_folder, ""));
   const Pruning plan = plan_pruning(snapshots_in(snapshots), retention, now);
   if (plan.expired.empty()) return {};
+  Result<void> first_failure;
+  const auto remove = [&](const std::string& name) -> Result<void> {
+    Result<void> removed = store_->remove(path(name));
+    if (!removed && may_pass(*store_, removed.error())) return removed;
+    if (first_failure) first_failure = std::move(removed);
+    return {};
+  };
   for (const StoredSnapshot& snapshot : plan.expired) {
-    for (const std::string& name : snapshot.objects) CONCLAVE_TRY(store_->remove(path(name)));
+    for (const std::string& name : snapshot.objects) CONCLAVE_TRY(remove(name));
   }
   CONCLAVE_TRY_ASSIGN(const auto incrementals, list(changes_folder, ""));
   for (const StoredIncremental& incremental : incrementals_in(incrementals)) {
-    if (is_before(incremental, plan.kept.front()))
-      CONCLAVE_TRY(store_->remove(path(incremental.name())));
+    if (is_before(incremental, plan.kept.front())) CONCLAVE_TRY(remove(incremental.name()));
   }
+  return first_failure;
+}
+
+Result<void> Repository::try_out(const std::string& name) {
+  CONCLAVE_TRY(put_and_compare(name, name));
+  const auto listed = list(snapshots_folder, "");
+  // A bucket that forbids deleting still takes backups, and retention reports it.
+  std::ignore = store_->remove(path(name));
+  CONCLAVE_TRY(listed);
   return {};
 }
 
@@ -133,6 +158,13 @@ Result<std::string> Repository::get(const std::string& name) {
   return object;
 }
 
+Result<std::string> Repository::get_of(const StoredSnapshot& snapshot, const std::string& name) {
+  auto object = get(name);
+  if (object || object.error().code == ErrorCode::corrupt) return object;
+  if (may_pass(*store_, object.error()) || !list(snapshot.folder(), "")) return object;
+  return fail(ErrorCode::corrupt, path(name) + " cannot be read: " + object.error().message);
+}
+
 Result<std::string> Repository::get_incremental(const StoredIncremental& incremental) {
   CONCLAVE_TRY_ASSIGN(std::string object, get(incremental.name()));
   if (checksum_of(object) != incremental.checksum)
@@ -142,7 +174,7 @@ Result<std::string> Repository::get_incremental(const StoredIncremental& increme
 
 Result<Manifest> Repository::get_manifest(const StoredSnapshot& snapshot) {
   const std::string name = snapshot.folder() + manifest_name;
-  CONCLAVE_TRY_ASSIGN(const std::string text, get(name));
+  CONCLAVE_TRY_ASSIGN(const std::string text, get_of(snapshot, name));
   const auto json = api::parse_json(text);
   Manifest manifest;
   const bool is_read = json && api::read_json(*json, manifest);
@@ -158,12 +190,22 @@ Result<Manifest> Repository::get_manifest(const StoredSnapshot& snapshot) {
 Result<std::string> Repository::get_part(const StoredSnapshot& snapshot, const Manifest& manifest,
                                          std::size_t number) {
   const std::string name = snapshot.folder() + part_name(number, !manifest.recipient.empty());
-  auto object = get(name);
-  if (!object && object.error().code != ErrorCode::corrupt && list(snapshot.folder(), ""))
-    return fail(ErrorCode::corrupt, path(name) + " cannot be read: " + object.error().message);
+  auto object = get_of(snapshot, name);
   if (object && encode_hex(sha256(*object)) != manifest.parts[number].sha256)
     return damaged(name, "wrong checksum");
   return object;
+}
+
+Result<std::optional<ClusterSecrets>> Repository::get_secrets(const StoredSnapshot& snapshot) {
+  CONCLAVE_TRY_ASSIGN(const Manifest manifest, get_manifest(snapshot));
+  if (manifest.secrets.data.empty()) return std::nullopt;
+  const std::string name = snapshot.folder() + manifest_name;
+  CONCLAVE_TRY_ASSIGN(const std::string text,
+                      decrypt(name, manifest.secrets.data, manifest.recipient));
+  const auto json = api::parse_json(text);
+  ClusterSecrets secrets;
+  if (json && api::read_json(*json, secrets)) return secrets;
+  return damaged(name, "its secrets cannot be read");
 }
 
 Result<std::string> Repository::decrypt(std::string_view name, std::string_view object,

@@ -1,7 +1,7 @@
 #pragma once
 
 /// One cluster's folder in a destination: its objects with their checksums and encryption.
-/// Blocking; one thread at a time.
+/// Blocking; any thread.
 ///
 /// Reads fail with `corrupt` if an object is damaged or missing, so that a restore can try another.
 /// Other errors, such as storage that is away or a wrong key, have other codes.
@@ -39,7 +39,7 @@ class Repository {
   bool decrypts() const { return !keys_.private_keys.empty(); }
 
   Result<Inventory> inventory();
-  /// How far the newest snapshot can be carried; nullopt if there is none, or check_parts() fails.
+  /// How far the newest snapshot can be carried; nullopt if there is none, or it is damaged.
   Result<std::optional<Reach>> latest();
   /// Whether the listed parts have the manifest's number and size. It does not read them.
   Result<void> check_parts(const StoredSnapshot& snapshot);
@@ -49,17 +49,24 @@ class Repository {
                                std::span<const SharedChange> changes);
   /// Stores the next part, reads it back, and adds it to `manifest`.
   Result<void> put_part(const StoredSnapshot& snapshot, std::string plain, Manifest& manifest);
-  Result<void> put_manifest(const StoredSnapshot& snapshot, Manifest manifest);
+  /// `secrets` are stored only if the repository encrypts.
+  Result<void> put_manifest(const StoredSnapshot& snapshot, Manifest manifest,
+                            const ClusterSecrets& secrets = {});
   /// Removes what a failed upload has left.
   Result<void> discard(const StoredSnapshot& snapshot);
+  /// Goes on after an object that cannot be deleted, and returns the first such error.
   Result<void> prune(Retention retention, Nanos now);
+
+  /// Writes, reads, lists and removes an object of that name.
+  Result<void> try_out(const std::string& name);
 
   /// These return objects as stored, after comparing their checksums.
   Result<std::string> get_incremental(const StoredIncremental& incremental);
   Result<Manifest> get_manifest(const StoredSnapshot& snapshot);
-  /// A part that cannot be read although its folder can be listed counts as damaged.
   Result<std::string> get_part(const StoredSnapshot& snapshot, const Manifest& manifest,
                                std::size_t number);
+  /// nullopt if the manifest has none.
+  Result<std::optional<ClusterSecrets>> get_secrets(const StoredSnapshot& snapshot);
   /// `name` and `recipient` (which may be "") are for errors.
   Result<std::string> decrypt(std::string_view name, std::string_view object,
                               std::string_view recipient = {}) const;
@@ -69,6 +76,8 @@ class Repository {
  private:
   Result<std::vector<api::StoredObject>> list(const std::string& folder, const std::string& after);
   Result<std::string> get(const std::string& name);
+  /// Like get(), but an object that the storage refuses for good counts as damaged.
+  Result<std::string> get_of(const StoredSnapshot& snapshot, const std::string& name);
   Result<std::string> as_stored(std::string plain) const;
   Result<void> put_and_compare(const std::string& name, const std::string& object);
 

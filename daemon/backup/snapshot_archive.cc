@@ -2,6 +2,8 @@
 
 #include <fcntl.h>
 
+#include <tuple>
+
 #include "base/run/file.h"
 
 namespace conclave::daemon {
@@ -18,6 +20,7 @@ Task<Result<SnapshotArchive>> save_archive(SnapshotService* snapshots, ClusterOp
   meta.index = saved.index;
   meta.term = saved.term;
   meta.size = saved.size;
+  if (!for_consul) std::tie(meta.cluster_id, meta.recovery_epoch) = saved.cluster;
   meta.configuration_index = configuration.index;
   for (const RaftServerView& server : configuration.servers) {
     meta.configuration.servers.push_back(

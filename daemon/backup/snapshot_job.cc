@@ -59,6 +59,7 @@ Result<std::uint64_t> SnapshotJob::run(Repository& repository, GenerationStore::
   if (!stored) retention.max_age = {};
   const Result<void> pruned = repository.prune(retention, order_.now);
   if (stored && !pruned) prune_error_ = "cannot delete old backups: " + pruned.error().message;
+  if (stored) windows_ = windows_of(repository.inventory().value_or(Inventory{}));
   return stored;
 }
 
@@ -115,7 +116,7 @@ Result<std::uint64_t> SnapshotJob::upload(Repository& repository, const Snapshot
     stored_bytes += manifest.parts.back().bytes;
   }
   CONCLAVE_TRY(rest(written.size()));
-  CONCLAVE_TRY(repository.put_manifest(order_.snapshot, std::move(manifest)));
+  CONCLAVE_TRY(repository.put_manifest(order_.snapshot, std::move(manifest), order_.secrets));
   return stored_bytes;
 }
 

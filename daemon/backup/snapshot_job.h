@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "api/model/backup.h"
 #include "base/core/result.h"
@@ -26,12 +27,13 @@ class SnapshotJob {
   struct Order {
     StoredSnapshot snapshot;
     Retention retention;
-    Nanos now{};  ///< For the retention. One clock that is ahead must not make everything too old.
+    Nanos now{};                ///< For the retention.
     std::string path;           ///< For the local file.
     std::string configuration;  ///< Raft's, encoded.
     std::string datacenter;
     std::string server;
     std::uint64_t estimated_bytes = 0;
+    ClusterSecrets secrets = {};
   };
 
   SnapshotJob(const Clock& clock, Order order) : clock_(clock), order_(std::move(order)) {}
@@ -44,6 +46,8 @@ class SnapshotJob {
   api::BackupActivity activity() const;
   /// After a successful run(): why older snapshots were not deleted, or "".
   const std::string& prune_error() const { return prune_error_; }
+  /// After a successful run(): what can be restored; empty if the listing failed.
+  const std::vector<Window>& windows() const { return windows_; }
 
  private:
   enum class Phase : std::uint8_t { writing, verifying, uploading, pruning };
@@ -60,6 +64,7 @@ class SnapshotJob {
   const Order order_;
   Nanos step_began_{};
   std::string prune_error_;
+  std::vector<Window> windows_;
   std::atomic<bool> is_cancelled_ = false;
   std::atomic<Phase> phase_ = Phase::writing;
   std::atomic<std::uint64_t> done_bytes_ = 0;

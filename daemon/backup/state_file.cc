@@ -10,7 +10,7 @@
 #include "api/model/record.h"
 #include "base/core/format_head.h"
 #include "daemon/snapshot/snapshot_output.h"
-#include "daemon/state/restore.h"
+#include "daemon/state/restore/restamping.h"
 #include "daemon/store/row_frame.h"
 #include "daemon/tables/meta.h"
 

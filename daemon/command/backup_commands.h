@@ -12,8 +12,8 @@
 
 namespace conclave::daemon {
 
-/// Sets the schedule, or records a finished snapshot. With neither, it requests a snapshot, and
-/// Outcome::done is false if backups are off.
+/// Sets the schedule, records a finished snapshot or test, or ends a pause. With no field, it
+/// requests a snapshot, and Outcome::done is false if backups are off.
 struct ChangeBackups {
   static constexpr std::uint32_t record_tag = 40;
   static constexpr std::uint64_t feature_level = release_0_3_level;
@@ -22,11 +22,15 @@ struct ChangeBackups {
 
   std::optional<api::BackupSchedule> schedule = {};
   std::optional<api::BackupSummary> made = {};
+  std::optional<api::BackupTest> tested = {};
+  bool resumes = false;
 
   friend bool operator==(const ChangeBackups&, const ChangeBackups&) = default;
   static constexpr auto fields() {
     return api::FieldTable{api::field(1, "Schedule", &ChangeBackups::schedule),
-                           api::field(2, "Made", &ChangeBackups::made)};
+                           api::field(2, "Made", &ChangeBackups::made),
+                           api::field(3, "Tested", &ChangeBackups::tested),
+                           api::field(4, "Resumes", &ChangeBackups::resumes)};
   }
 };
 

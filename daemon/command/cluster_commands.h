@@ -4,6 +4,7 @@
 /// of the log's schema.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "api/model/autopilot.h"
@@ -176,9 +177,27 @@ struct SetCaRoot {
   }
 };
 
-/// Replaces the state with the snapshot that has this SHA-256 (daemon/state/restore.h). It is the
-/// only command in its log entry, because it is applied differently: a server that lacks the file
-/// first fetches it from another server, and applies nothing meanwhile.
+/// What a restore needs to know of its snapshot to harm no client (daemon/state/restore).
+struct RestoreRules {
+  bool is_consul_format = false;  ///< The etcd keyspace and the ZooKeeper tree stay as they are.
+  /// The present state has every holder of a lock. In a rebuilt cluster it has not.
+  bool knows_holders = false;
+  bool has_grace = false;  ///< The operator has chosen the length of the grace periods.
+  std::uint64_t grace_ms = 0;
+
+  friend bool operator==(const RestoreRules&, const RestoreRules&) = default;
+  static constexpr auto fields() {
+    using api::field;
+    using R = RestoreRules;
+    return api::FieldTable{field(1, "IsConsulFormat", &R::is_consul_format),
+                           field(2, "KnowsHolders", &R::knows_holders),
+                           field(3, "HasGrace", &R::has_grace), field(4, "Grace", &R::grace_ms)};
+  }
+};
+
+/// Replaces the state with the snapshot that has this SHA-256. It is the only command in its log
+/// entry, because it is applied differently: a server that lacks the file first fetches it from
+/// another server, and applies nothing meanwhile.
 struct Restore {
   static constexpr std::uint32_t record_tag = 16;
   static constexpr CommandMetrics metrics = {};
@@ -188,12 +207,14 @@ struct Restore {
   std::uint64_t size = 0;
   /// Minimum revision of the restored state; 0 = none.
   std::uint64_t revision_floor = 0;
+  std::optional<RestoreRules> rules = {};  ///< From restore_rules_level on.
 
   friend bool operator==(const Restore&, const Restore&) = default;
   static constexpr auto fields() {
     return api::FieldTable{api::field(1, "SHA256", &Restore::sha256),
                            api::field(2, "Size", &Restore::size),
-                           api::field(3, "RevisionFloor", &Restore::revision_floor)};
+                           api::field(3, "RevisionFloor", &Restore::revision_floor),
+                           api::field(4, "Rules", &Restore::rules)};
   }
 };
 

@@ -38,6 +38,14 @@ std::uint64_t feature_level_of(const CommandBody& body) {
         }
         if constexpr (std::same_as<T, Restore>) {
           if (command.revision_floor != 0) level = release_0_3_level;
+          if (command.rules) level = restore_rules_level;
+        }
+        if constexpr (std::same_as<T, ZkCommand>) {
+          if (std::holds_alternative<ZkRestore>(command.change)) level = restore_rules_level;
+        }
+        if constexpr (std::same_as<T, ChangeBackups>) {
+          if (command.tested || command.resumes || (command.made && !command.made->windows.empty()))
+            level = restore_rules_level;
         }
         if constexpr (std::same_as<T, KvOp>) level = feature_level_of(command.verb);
         if constexpr (std::same_as<T, Txn>) {

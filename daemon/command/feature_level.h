@@ -44,5 +44,8 @@ inline constexpr std::uint64_t release_0_3_level = 8;
 inline constexpr std::uint64_t calendar_jobs_level = 9;
 /// From this level on, every command that can touch many rows goes in steps.
 inline constexpr std::uint64_t bounded_steps_level = 9;
+/// From this level on, a restore follows RestoreRules, a subtree of znodes can be restored, backups
+/// are tested, and a recovered cluster can wait for its confirmation.
+inline constexpr std::uint64_t restore_rules_level = 9;
 
 }  // namespace conclave::daemon

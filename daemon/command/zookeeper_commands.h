@@ -15,6 +15,7 @@
 #include "api/zookeeper/protocol.h"
 #include "daemon/command/feature_level.h"
 #include "daemon/command/operation.h"
+#include "daemon/command/part_entry.h"
 
 namespace conclave::daemon {
 
@@ -155,7 +156,20 @@ struct ZkImport {
   }
 };
 
-using ZkChange = std::variant<ZkConnect, ZkWrites, ZkExpire, ZkAdvertise, ZkSetIdentity, ZkImport>;
+/// Writes nodes from a snapshot, all or none, without a session and whatever their ACLs say.
+struct ZkRestore {
+  static constexpr std::uint32_t record_tag = 7;
+
+  std::vector<PartEntry> nodes = {};
+
+  friend bool operator==(const ZkRestore&, const ZkRestore&) = default;
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Nodes", &ZkRestore::nodes)};
+  }
+};
+
+using ZkChange =
+    std::variant<ZkConnect, ZkWrites, ZkExpire, ZkAdvertise, ZkSetIdentity, ZkImport, ZkRestore>;
 
 struct ZkCommand {
   static constexpr std::uint32_t record_tag = 39;
@@ -165,6 +179,8 @@ struct ZkCommand {
   bool adds_to_state() const {
     if (const auto* batch = std::get_if<ZkWrites>(&change))
       return std::ranges::any_of(batch->writes, &ZkWrite::adds_to_state);
+    if (const auto* part = std::get_if<ZkRestore>(&change))
+      return !std::ranges::all_of(part->nodes, &PartEntry::is_deleted);
     const auto* copy = std::get_if<ZkImport>(&change);
     return copy != nullptr && !copy->nodes.empty();
   }

@@ -127,7 +127,10 @@ class AclCopyPlanner {
       if (token.local || ids.contains(token.accessor_id) || !is_live(rows_, token, now_)) {
         return true;
       }
-      if (is_copy(token) && token.auth_method.empty()) {
+      const bool was_global = is_copy(token) || (!token.copied_from.empty() &&
+                                                 token.accessor_id != api::anonymous_token_id);
+      if (was_global && token.auth_method.empty()) {
+        plan_.revoked.push_back(token.accessor_id);
         command().removed.push_back({AclKind::token, token.accessor_id});
         return true;
       }

@@ -45,10 +45,11 @@ struct AclCopyPlan {
   /// To be applied in order. Plan again afterwards: they may free a name that a copy wants.
   std::vector<WriteAcl> commands;
   std::vector<std::string> clashes;  ///< One sentence each.
+  std::vector<std::string> revoked;  ///< The accessors of the tokens that are deleted.
 };
 
-/// `relatives`: the cluster IDs of the linked datacenters. Copies from other clusters count as
-/// local objects.
+/// `relatives`: the cluster IDs of the linked datacenters. Policies and roles that were copied
+/// from other clusters count as local objects. Tokens never do, or none could revoke them.
 AclCopyPlan plan_acl_copy(const ReadRows& rows, const AclExport& source,
                           const std::set<std::string>& relatives, Nanos now);
 

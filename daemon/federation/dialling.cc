@@ -33,8 +33,10 @@ Task<void> Federation::receive(std::shared_ptr<FramedStream> stream, Hello hello
   } else {
     const Error& error = admitted.error();
     answer = std::unexpected(error);
-    if (error.code != ErrorCode::exists) links_.count_refusal();
-    if (error.code != ErrorCode::exists && logged_.is_new(error.message, parts_.clock.boot_now())) {
+    // The second is a new server whose entry is on its way.
+    const bool is_usual = error.code == ErrorCode::exists || error.code == ErrorCode::not_found;
+    if (!is_usual) links_.count_refusal();
+    if (!is_usual && logged_.is_new(error.message, parts_.clock.boot_now())) {
       log_warn("wan", "refused a link from {}: {}", stream->peer(), error.message);
     }
   }
@@ -50,7 +52,17 @@ Task<Result<void>> Federation::admit(HandshakeResult handshake) {
     return check_link(federation, self(), handshake.peer, handshake.key_id,
                       parts_.clock.wall_now());
   };
-  if (!handshake.peer.is_join) co_return check(parts_.stored);
+  const LinkHello& peer = handshake.peer;
+  if (is_superseded(parts_.stored, peer))
+    conflicts_[peer.datacenter] = {peer.server_name, parts_.clock.boot_now()};
+  if (!peer.is_join) {
+    CONCLAVE_CO_TRY(check(parts_.stored));
+    co_return check_server(parts_.stored, peer,
+                           std::ranges::any_of(links_.all(), [&](const auto& link) {
+                             return link->is_usable() && link->peer.datacenter == peer.datacenter &&
+                                    is_listed(parts_.stored, link->peer);
+                           }));
+  }
   co_return co_await change([&](api::Federation& federation) -> Result<void> {
     CONCLAVE_TRY(check(federation));
     note_join(federation, self(), handshake.peer, handshake.key_id);
@@ -63,6 +75,7 @@ Task<Result<void>> Federation::connect(std::string address, std::optional<RawLin
                                        bool is_join) {
   LinkHello hello = self();
   if (hello.cluster_id.empty()) co_return fail_without_leader();
+  CONCLAVE_CO_TRY(check_not_paused(parts_.stored));
   hello.is_join = is_join;
   CONCLAVE_CO_TRY_ASSIGN(auto handshake,
                          co_await dial_link(&parts_, address, std::move(hello), std::move(key)));

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <chrono>
 
 #include "base/core/printable.h"
 #include "base/core/text.h"
@@ -11,6 +12,9 @@ namespace {
 
 constexpr std::size_t datacenter_name_bytes_max = 128;
 constexpr std::size_t wan_servers_max = 64;
+/// The low bits of a generation count joins. The others are the Unix time of a succession, so of
+/// two successors that know nothing of each other, the later one wins.
+constexpr int join_bits = 20;
 
 bool is_datacenter_name(std::string_view name) {
   return !name.empty() && name.size() <= datacenter_name_bytes_max &&
@@ -86,6 +90,48 @@ api::Datacenter& own_entry(api::Federation& federation, const LinkHello& self) {
   return *entry;
 }
 
+void begin_succession(api::Datacenter& own, Nanos now) {
+  const auto seconds = static_cast<std::uint64_t>(std::max(now, Nanos{}) / std::chrono::seconds(1));
+  own.generation = std::max((own.generation >> join_bits) + 1, seconds) << join_bits;
+}
+
+std::uint64_t succession_of(std::uint64_t generation) {
+  return generation >> join_bits << join_bits;
+}
+
+bool is_superseded(const api::Federation& federation, const LinkHello& peer) {
+  const api::Datacenter* known = find_datacenter(federation, peer.datacenter);
+  return known != nullptr && known->cluster_id == peer.cluster_id && !known->is_removed &&
+         peer.generation < succession_of(known->generation);
+}
+
+bool is_listed(const api::Federation& federation, const LinkHello& peer) {
+  const api::Datacenter* known = find_datacenter(federation, peer.datacenter);
+  return known != nullptr && std::ranges::any_of(known->servers, [&](const api::WanServer& one) {
+           return one.id == peer.server_id && !one.has_left;
+         });
+}
+
+Result<void> check_server(const api::Federation& federation, const LinkHello& peer,
+                          bool is_entry_current) {
+  const api::Datacenter* known = find_datacenter(federation, peer.datacenter);
+  // A cluster whose entry is about to be replaced may have other servers altogether.
+  if (known == nullptr || is_gone(*known) || peer.generation > known->generation || peer.is_trial ||
+      is_listed(federation, peer)) {
+    return {};
+  }
+  if (std::ranges::count(known->servers, peer.server_id, &api::WanServer::id) > 0)
+    return no_link("{} was removed from {}", in_quotes(peer.server_name), peer.datacenter);
+  if (!is_entry_current) return {};
+  return fail(ErrorCode::not_found, fmt::format("{} does not name {} as one of its servers",
+                                                peer.datacenter, in_quotes(peer.server_name)));
+}
+
+Result<void> check_not_paused(const api::Federation& federation) {
+  if (!federation.is_paused) return {};
+  return no_link("the links of a recovered cluster wait for `conclave operator confirm-recovery`");
+}
+
 Result<void> check_link(const api::Federation& federation, const LinkHello& self,
                         const LinkHello& peer, const std::string& key_id, Nanos now) {
   if (!is_datacenter_name(peer.datacenter)) {
@@ -99,6 +145,11 @@ Result<void> check_link(const api::Federation& federation, const LinkHello& self
                    self.datacenter);
   }
   CONCLAVE_TRY(check_link_key(federation, self, peer, key_id, now));
+  CONCLAVE_TRY(check_not_paused(federation));
+  if (is_superseded(federation, peer)) {
+    return no_link("{} uses the successor of the cluster that {} belongs to", self.datacenter,
+                   in_quotes(peer.server_name));
+  }
   const api::Datacenter* known = find_datacenter(federation, peer.datacenter);
   if (known == nullptr && federation.datacenters.size() >= datacenters_max) {
     return no_link("{} already knows {} datacenters", self.datacenter, datacenters_max);
@@ -175,6 +226,7 @@ void remove_datacenter(api::Federation& federation, const LinkHello& self,
     federation.datacenters = {own_entry(federation, self)};
     federation.keys.clear();
     federation.primary = name;
+    federation.is_paused = false;
   }
   std::erase_if(federation.keys, [&](const api::LinkKey& key) { return key.datacenter == name; });
   if (api::Datacenter* entry = find_datacenter(federation, name)) entry->is_removed = true;

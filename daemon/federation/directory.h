@@ -27,6 +27,23 @@ bool is_linked(const api::Federation& federation, std::string_view name);
 /// This datacenter's entry, which is added if it is missing.
 api::Datacenter& own_entry(api::Federation& federation, const LinkHello& self);
 
+/// Makes this cluster the one that peers use in the place of all earlier ones with its ID. `now` is
+/// Unix time.
+void begin_succession(api::Datacenter& own, Nanos now);
+/// The generation that the cluster had after its last succession; 0 = there was none.
+std::uint64_t succession_of(std::uint64_t generation);
+/// Whether `peer` belongs to a cluster that a successor has replaced.
+bool is_superseded(const api::Federation& federation, const LinkHello& peer);
+
+/// Whether its datacenter's entry names `peer` as a server that has not left.
+bool is_listed(const api::Federation& federation, const LinkHello& peer);
+/// Refuses a server that its datacenter has removed. `is_entry_current`: a listed server of that
+/// datacenter is connected, so a new server will be listed in a moment.
+Result<void> check_server(const api::Federation& federation, const LinkHello& peer,
+                          bool is_entry_current);
+
+/// Fails while a recovered cluster waits for its confirmation.
+Result<void> check_not_paused(const api::Federation& federation);
 /// Whether this server may have a link to `peer`. `key_id`: the key that protects it, "" = none.
 /// `now` is Unix time. ErrorCode::exists: the peer is a server of this cluster.
 Result<void> check_link(const api::Federation& federation, const LinkHello& self,

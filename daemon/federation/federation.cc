@@ -213,7 +213,7 @@ void Federation::authorize_links() {
     if (link->is_trial || !link->is_allowed) continue;
     LinkHello peer = link->peer;
     peer.is_join = false;
-    peer.generation = 0;
+    peer.generation = succession_of(peer.generation);
     const auto allowed =
         check_link(parts_.stored, own, peer, link->key_id, parts_.clock.wall_now());
     const api::Datacenter* known = find_datacenter(parts_.stored, peer.datacenter);

@@ -49,6 +49,8 @@ class Federation {
   Task<Result<api::LinkPlan>> link(api::LinkRequest request, bool is_plan);
   Task<Result<void>> unlink(std::string datacenter);
   Task<Result<void>> set_primary(api::PrimaryRequest request, bool is_plan);
+  /// Ends the pause of a recovered cluster, which becomes the successor. False: there was none.
+  Task<Result<bool>> resume();
   Task<api::FederationReport> report();
   Task<AclReplication> replication() { co_return replicator_.status(); }
 
@@ -63,6 +65,11 @@ class Federation {
     Nanos pause{};
     std::int64_t failures = 0;  ///< Counts the attempts since the pause has reached its maximum.
     bool has_joined = false;
+  };
+  /// A server of a cluster that has a successor has tried to link.
+  struct Conflict {
+    std::string server;
+    Nanos at{};
   };
   struct LinkGauges {
     Gauge& down;
@@ -107,6 +114,7 @@ class Federation {
   std::string stored_row_;
   std::map<std::string, Dialling> dialling_;  ///< By server ID.
   std::map<std::string, LinkGauges> gauges_;
+  std::map<std::string, Conflict> conflicts_;  ///< By datacenter.
   Repeats logged_;
   bool is_changed_ = true;  ///< The view and the news are out of date.
   bool is_leaving_ = false;

@@ -28,6 +28,8 @@ constexpr Nanos link_token_ttl = std::chrono::hours(24);
 /// The other servers enter their addresses when they see that there is a table.
 constexpr Nanos servers_enter_within = std::chrono::milliseconds(500);
 constexpr Nanos entry_wait_max = std::chrono::seconds(10);
+/// Several times the longest pause between two attempts to link.
+constexpr Nanos conflict_memory = std::chrono::seconds(30);
 
 Result<LinkToken> parse_link_token(std::string_view text) {
   text = trim_spaces(text);
@@ -136,10 +138,14 @@ Task<Result<api::LinkPlan>> Federation::plan_link(LinkToken token, bool is_indep
   api::Federation with_key = parts_.stored;
   add_link_key(with_key, token, {}, peer);
   Result<void> done = check_link(with_key, hello, peer, token.key_id, parts_.clock.wall_now());
-  api::LinkPlan plan{
-      .datacenter = peer.datacenter,
-      .copies_tokens = peer.shares_tokens && !is_independent && peer.primary != hello.primary,
-      .clashes = {}};
+  // The primary was rebuilt under its name, and may lack tokens that this datacenter has copied.
+  const api::Datacenter* known = find_datacenter(parts_.stored, peer.datacenter);
+  const bool is_rebuilt =
+      peer.datacenter == hello.primary && known != nullptr && known->cluster_id != peer.cluster_id;
+  api::LinkPlan plan{.datacenter = peer.datacenter,
+                     .copies_tokens = peer.shares_tokens && !is_independent &&
+                                      (peer.primary != hello.primary || is_rebuilt),
+                     .clashes = {}};
   if (done && plan.copies_tokens && peer.primary != peer.datacenter) {
     done = refuse(fmt::format(
         "{} copies its tokens from {}: link to that datacenter first, or use -independent",
@@ -150,11 +156,17 @@ Task<Result<api::LinkPlan>> Federation::plan_link(LinkToken token, bool is_indep
         co_await links_.read_on(trial, api::make_request(api::Method::get, acl_export_path));
     const auto source = body ? api::decode_record<AclExport>(*body) : std::unexpected(body.error());
     if (source) {
-      plan.clashes = replicator_.plan(*source).clashes;
+      AclCopyPlan copy = replicator_.plan(*source);
+      plan.clashes = std::move(copy.clashes);
+      for (const std::string& id : copy.revoked) {
+        plan.clashes.push_back(fmt::format(
+            "Token {} is a copy from a former primary. {} does not have it, so it is deleted.", id,
+            peer.datacenter));
+      }
     } else {
       done = std::unexpected(source.error());
     }
-    if (parts_.is_secondary()) {
+    if (parts_.is_secondary() && !is_rebuilt) {
       plan.clashes.push_back(
           fmt::format("{} replaces {} as the primary, and the copies of its objects are deleted.",
                       peer.datacenter, hello.primary));
@@ -239,11 +251,29 @@ Task<Result<void>> Federation::set_primary(api::PrimaryRequest request, bool is_
   co_return done&& steps_down ? co_await replicator_.disown() : done;
 }
 
+Task<Result<bool>> Federation::resume() {
+  bool was_paused = false;
+  CONCLAVE_CO_TRY(co_await change([&](api::Federation& federation) {
+    was_paused = std::exchange(federation.is_paused, false);
+    if (was_paused) begin_succession(own_entry(federation, self()), parts_.clock.wall_now());
+    return Result<void>();
+  }));
+  if (was_paused) log_info("wan", "this cluster is the successor of the one it was recovered from");
+  co_return was_paused;
+}
+
 Task<api::FederationReport> Federation::report() {
   api::FederationReport report;
   report.datacenter = parts_.options.datacenter;
   if (parts_.has_acl()) report.primary = parts_.primary();
   report.datacenters = view()->others;
+  report.is_paused = parts_.stored.is_paused;
+  for (api::DatacenterStatus& other : report.datacenters) {
+    const auto conflict = conflicts_.find(other.name);
+    if (conflict != conflicts_.end() &&
+        parts_.clock.boot_now() - conflict->second.at < conflict_memory)
+      other.superseded_server = conflict->second.server;
+  }
   for (const api::Mirror& mirror : read_mirrors(parts_.reader.open().rows())) {
     api::Mirror shown = mirror;
     if (!is_linked(parts_.stored, mirror.datacenter)) {

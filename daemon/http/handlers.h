@@ -32,7 +32,7 @@ namespace autopilot {
 Handler read_configuration, write_configuration, health, state;
 }
 namespace backups {
-Handler report, schedule, stop, request;
+Handler report, schedule, stop, request, confirm_recovery;
 }
 namespace ca {
 Handler roots;
@@ -98,7 +98,7 @@ namespace session {
 Handler create, destroy, renew, info, list, of_node, locks;
 }
 namespace snapshot {
-Handler save, restore, plan_restore;
+Handler save, restore, plan_restore, list_part, restore_part;
 }
 namespace upgrade {
 Handler read_level, raise_level;

@@ -124,6 +124,9 @@ constexpr Endpoint server_endpoints[] = {
 
     {get, "/v1/snapshot", snapshot::save, acl_write},
     {put, "/v1/snapshot", snapshot::restore, acl_write, own, any_server, Body::archive},
+    {get, "/v1/internal/restore-part/", snapshot::list_part, acl_write},
+    {put, "/v1/internal/restore-part/", snapshot::restore_part, acl_write, own, any_server,
+     Body::import},
 
     {get, "/v1/operator/raft/configuration", servers::configuration, operator_read, own,
      leader_unless_stale},
@@ -143,6 +146,7 @@ constexpr Endpoint server_endpoints[] = {
     {put, "/v1/operator/backup", backups::schedule, acl_write, own, leader},
     {del, "/v1/operator/backup", backups::stop, acl_write, own, leader},
     {post, "/v1/operator/backup/snapshot", backups::request, acl_write, own, leader},
+    {post, "/v1/operator/confirm-recovery", backups::confirm_recovery, acl_write, own, leader},
     {get, "/v1/operator/verification", verification::read, operator_read},
     {put, "/v1/operator/verification", verification::begin, operator_write},
     {get, "/v1/operator/defrag", defrag::report, operator_read, own, leader},

@@ -74,6 +74,7 @@ Task<JobResult> LeaderDuties::round(JobRun run) {
     established_ = true;
   }
   stability_.note(autopilot_facts(), parts_.clock.wall_now());
+  co_await follow_restore(run);
   co_await reconcile_members(run);
   co_await run_autopilot(run);
   co_return JobResult();

@@ -81,6 +81,10 @@ class LeaderDuties {
   /// Returns the names of the agents whose lease says something else than the table.
   std::vector<std::string> review_leases();
   Task<void> run_autopilot(JobRun run);
+  // restored/after_restore.cc
+  Task<void> follow_restore(JobRun run);
+  std::vector<api::Member> read_absent_members();
+  Task<void> greet_silent_agents();
 
   /// Brought up to the present state.
   const MemberIndex& members();
@@ -102,6 +106,8 @@ class LeaderDuties {
   std::size_t fast_rounds_left_ = 0;
   bool established_ = false;
   bool was_restored_ = false;
+  std::uint64_t followed_restore_ = 0;  ///< Its absent members were marked as failed.
+  Nanos next_greeting_{};
   std::set<std::string> departing_;  ///< Ids whose leave is being carried out.
   std::string blocked_;              ///< Said last about dead servers that stay.
   Repeats said_;

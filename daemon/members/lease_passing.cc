@@ -12,6 +12,7 @@
 #include "daemon/replica/replica.h"
 #include "daemon/tables/members.h"
 #include "daemon/tables/meta.h"
+#include "daemon/tables/restore/aftermath.h"
 
 namespace conclave::daemon {
 namespace {
@@ -64,6 +65,7 @@ Task<Result<std::string>> LeasePassing::on_renew(api::RpcPeer peer, std::string 
   // The pace came with the same release as reasons. An agent that has yet to join retries that with
   // each renewal, so it keeps its own pace.
   if (peer.reads_reasons && reply.listed) reply.lease = lease_to_tell(now);
+  if (peer.reads_reasons) reply.restored_at = read_last_restore(snapshot.rows()).revision;
   if (reply.lease > Nanos{}) reply.renew_in = next_renewal_in(reply.lease, now, rng_.next());
   co_return api::encode_record(reply);
 }

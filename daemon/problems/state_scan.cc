@@ -19,6 +19,7 @@
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/once.h"
 #include "daemon/tables/queues.h"
+#include "daemon/tables/restore/aftermath.h"
 
 namespace conclave::daemon::problems {
 namespace {
@@ -133,6 +134,9 @@ StateFacts scan_state(const ReadRows& stored, Nanos now) {
   scan_health(rows, facts);
   scan_jobs(rows, now, facts);
   scan_queues_and_locks(rows, facts);
+  for (const LockKind kind : lock_kinds) {
+    if (is_withheld(rows, kind)) facts.withheld.emplace_back(lock_kind_name(kind));
+  }
   return facts;
 }
 

@@ -63,7 +63,8 @@ struct StateFacts {
   std::vector<FailingService> failing_services = {};
   std::vector<FailingOnceJob> jobs = {};
   std::vector<QueueFacts> queues = {};
-  std::vector<LockFacts> locks = {};  ///< Those with waiters.
+  std::vector<LockFacts> locks = {};       ///< Those with waiters.
+  std::vector<std::string> withheld = {};  ///< The kinds of locks in a grace period.
 };
 
 /// `now` is Unix time.

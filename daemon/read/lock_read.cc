@@ -8,6 +8,7 @@
 #include "base/core/utc.h"
 #include "daemon/tables/locks.h"
 #include "daemon/tables/meta.h"
+#include "daemon/tables/restore/aftermath.h"
 #include "daemon/tables/row.h"
 
 namespace conclave::daemon {
@@ -64,6 +65,9 @@ std::string quoted_name(const api::LockParticipant& lock_request) {
 
 std::string refusal_text(const ReadRows& rows, const std::vector<std::string>& locks,
                          std::uint64_t limit, std::uint64_t own) {
+  if (is_withheld(rows, LockKind::fair))
+    return "lock " + in_quotes(locks.front()) +
+           " is withheld for the grace period after a restore\n";
   for (const std::string& name : locks) {
     const auto lock = find_lock(rows, name);
     if (!lock || lock->has_place(limit)) continue;

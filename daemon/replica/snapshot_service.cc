@@ -9,7 +9,7 @@
 #include "daemon/snapshot/restamped_rows.h"
 #include "daemon/snapshot/snapshot_reader.h"
 #include "daemon/snapshot/snapshot_writer.h"
-#include "daemon/state/restore.h"
+#include "daemon/state/restore/restamping.h"
 #include "daemon/store/damage.h"
 #include "raft/core/configuration.h"
 
@@ -39,12 +39,12 @@ Task<Result<void>> write_whole(Loop* main, Snapshots* snapshots,
 
 /// What the snapshot's rows become as the state at `position`.
 Result<GenerationPlan> plan_of(const std::string& path, RestoreBasis basis,
-                               AppliedPosition position) {
+                               AppliedPosition position, std::unique_ptr<RowSource> kept) {
   CONCLAVE_TRY_ASSIGN(SnapshotReader reader, SnapshotReader::open(path));
   GenerationPlan plan;
   plan.applied = position;
   plan.rows = std::make_unique<RestampedRows>(std::make_unique<SnapshotReader>(std::move(reader)),
-                                              std::move(basis));
+                                              std::move(basis), std::move(kept));
   return plan;
 }
 
@@ -70,6 +70,15 @@ Task<Result<SnapshotService::Saved>> SnapshotService::save_for_consul() {
   return run_on(main_, save_for_consul_on_main());
 }
 
+Task<std::shared_ptr<const SnapshotService::Present>> SnapshotService::present() {
+  if (main_.is_here()) return present_on_main();
+  return run_on(main_, present_on_main());
+}
+
+Task<std::shared_ptr<const SnapshotService::Present>> SnapshotService::present_on_main() {
+  co_return std::make_shared<const Present>(Present{snapshots_.freeze(), identity_().first});
+}
+
 Result<SnapshotService::Saved> SnapshotService::begin_save() {
   if (saves_ >= saves_max) {
     return fail(ErrorCode::too_many,
@@ -77,6 +86,7 @@ Result<SnapshotService::Saved> SnapshotService::begin_save() {
   }
   saves_ += 1;
   Saved saved{.index = store_.applied().index, .term = store_.applied().term, .path = new_path()};
+  saved.cluster = identity_();
   saved.hold = std::shared_ptr<void>(nullptr, [this, path = saved.path](void*) {
     main_.post([this, path] {
       saves_ -= 1;
@@ -167,13 +177,16 @@ Task<void> SnapshotService::fetch_and_build(Restore what, AppliedPosition positi
                                             std::function<void()> done) {
   co_await transfer_.fetch_until_here(what.sha256, what.size);
   snapshots_.hold(what.sha256);
-  const auto reader = store_.make_reader();
-  RestoreBasis basis = restore_basis(reader->open().rows(), cluster_time_ms);
-  basis.revision_floor = what.revision_floor;
+  const auto present = std::make_shared<GenerationStore::Frozen>(snapshots_.freeze());
   snapshots_.build(
       position,
-      [path = snapshots_.path(what.sha256), basis = std::move(basis), position] {
-        return plan_of(path, basis, position);
+      [path = snapshots_.path(what.sha256), what, present, position, cluster_time_ms] {
+        ReadSnapshot state = std::move(present->snapshot);
+        RestoreBasis basis = restore_basis(state.rows(), cluster_time_ms, what.rules);
+        basis.revision_floor = what.revision_floor;
+        const bool keeps = what.rules && what.rules->is_consul_format;
+        return plan_of(path, std::move(basis), position,
+                       keeps ? rows_beyond_consul(std::move(state)) : nullptr);
       },
       [this, id = what.sha256, done = std::move(done)] {
         snapshots_.release(id);

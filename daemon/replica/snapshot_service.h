@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "base/core/result.h"
 #include "base/run/loop.h"
@@ -29,6 +30,9 @@ class SnapshotService final : public Restorer {
   SnapshotTransfer& transfer() { return transfer_; }
   /// What the secrets of tokens are sealed with. Before start().
   void set_seal(std::shared_ptr<Seal> seal) { seal_ = std::move(seal); }
+  /// Which cluster this is: its ID and its recovery epoch. Before start().
+  using Identity = std::pair<std::string, std::uint64_t>;
+  void set_identity(std::function<Identity()> identity) { identity_ = std::move(identity); }
   /// Whether there is access control. Any loop.
   void set_access_control(bool is_on) { has_access_control_ = is_on; }
   /// nullptr without access control. Any loop.
@@ -41,6 +45,7 @@ class SnapshotService final : public Restorer {
     std::uint64_t size = 0;
     std::string path;
     std::shared_ptr<void> hold;  ///< The file stays as long as this.
+    Identity cluster = {};
   };
   /// A backup (daemon/snapshot/backup_rows.h) of what is applied here when it is called.
   /// Any loop. ErrorCode::too_many while
@@ -48,6 +53,13 @@ class SnapshotService final : public Restorer {
   Task<Result<Saved>> save();
   /// The same as Consul writes it; `index` is the largest in it.
   Task<Result<Saved>> save_for_consul();
+
+  struct Present {
+    GenerationStore::Frozen state;
+    std::string cluster_id;
+  };
+  /// What a restore would replace, to be read on the snapshot thread. Any loop.
+  Task<std::shared_ptr<const Present>> present();
 
   /// Where to write an upload, and the thread to do it on; for restore(). Any loop.
   std::string new_path() { return snapshots_.new_path(); }
@@ -64,6 +76,7 @@ class SnapshotService final : public Restorer {
  private:
   Task<Result<Saved>> save_on_main();
   Task<Result<Saved>> save_for_consul_on_main();
+  Task<std::shared_ptr<const Present>> present_on_main();
   Result<Saved> begin_save();
   Task<Result<Outcome>> restore_on_main(std::string path, Restore what);
   Task<void> fetch_and_build(Restore what, AppliedPosition position, std::uint64_t cluster_time_ms,
@@ -78,6 +91,7 @@ class SnapshotService final : public Restorer {
   const std::function<raft::Configuration()> configuration_;
   SnapshotTransfer transfer_;
   std::shared_ptr<Seal> seal_;
+  std::function<Identity()> identity_ = [] { return Identity(); };
   std::atomic<bool> has_access_control_ = false;
   unsigned saves_ = 0;
   bool restoring_ = false;  ///< An upload of a client.

@@ -104,7 +104,8 @@ class Changes {
   void note(const SetSecurity&) { add("security.configure", ""); }
   void note(const ChangeBackups& command) {
     if (command.schedule) return add("backup.configure", command.schedule->destination);
-    if (!command.made) add("backup.request", "");
+    if (command.resumes) return add("backup.resume", "");
+    if (!command.made && !command.tested) add("backup.request", "");
   }
   void note(const ChangeVerification&) { add("verification.request", ""); }
 
@@ -127,6 +128,9 @@ class Changes {
       add(identity->removes ? "zookeeper.identity.delete" : "zookeeper.identity.write",
           identity->name);
     if (std::holds_alternative<ZkImport>(command.change)) add("zookeeper.import", "");
+    if (const auto* part = std::get_if<ZkRestore>(&command.change)) {
+      for (const PartEntry& node : part->nodes) add("zookeeper.restore", node.key);
+    }
   }
 
   /// Not audited: heartbeats, and commands that servers propose on their own.

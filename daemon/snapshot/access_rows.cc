@@ -5,14 +5,14 @@
 
 #include "daemon/snapshot/snapshot_output.h"
 #include "daemon/snapshot/snapshot_reader.h"
-#include "daemon/state/restore.h"
+#include "daemon/state/restore/policy.h"
 #include "daemon/tables/key.h"
 
 namespace conclave::daemon {
 namespace {
 
 bool is_access_table(Table table) {
-  return table == Table::meta || (table >= Table::acl_tokens && table <= Table::acl_binding_rules);
+  return table == Table::meta || policy_of(table).content == TableContent::access;
 }
 
 }  // namespace
@@ -29,10 +29,10 @@ MemoryRows access_rows_of(const ReadRows& state) {
   return copy;
 }
 
-Result<SnapshotSurvey> survey_snapshot(const std::string& path) {
+Result<SnapshotSurvey> survey_snapshot(const std::string& path, const RestoreBasis& basis,
+                                       FunctionRef<void(std::string_view key)> visit) {
   CONCLAVE_TRY_ASSIGN(SnapshotReader file, SnapshotReader::open(path));
-  const RestoreBasis any_state;
-  Restamping check(any_state);
+  Restamping check(basis);
   SnapshotSurvey survey;
   for (;;) {
     CONCLAVE_TRY_ASSIGN(const bool more, file.next());
@@ -40,9 +40,11 @@ Result<SnapshotSurvey> survey_snapshot(const std::string& path) {
     CONCLAVE_TRY(check.row(file.key(), file.row()));
     const auto table = static_cast<Table>(file.key().front());
     ++survey.row_counts[table];
+    visit(file.key());
     if (is_access_table(table)) survey.access_rows.put(file.key(), file.row());
   }
   if (!check.saw_meta()) return fail(ErrorCode::corrupt, "the snapshot contains no state");
+  survey.grace_times = check.grace_times();
   return survey;
 }
 

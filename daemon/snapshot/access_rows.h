@@ -1,27 +1,32 @@
 #pragma once
 
-/// The part of a snapshot that a restore may replace: Meta and the ACL tables. They are small
-/// enough to fit in memory. Blocking; one thread.
+/// The part of a snapshot that a restore may replace: Meta and the tables of access control
+/// in all three protocols. They are small enough to fit in memory. Blocking; one thread.
 
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 
 #include "base/core/result.h"
+#include "daemon/state/restore/restamping.h"
 #include "daemon/store/memory_rows.h"
 #include "daemon/tables/registry.h"
 
 namespace conclave::daemon {
 
-/// Copies Meta and the ACL tables of a state.
+/// Copies these rows of a state.
 MemoryRows access_rows_of(const ReadRows& state);
 
 struct SnapshotSurvey {
   MemoryRows access_rows;
   std::map<Table, std::uint64_t> row_counts;
+  GraceTimes grace_times = {};
 };
-/// Reads and validates the whole snapshot file. Fails if the snapshot is not restorable.
-Result<SnapshotSurvey> survey_snapshot(const std::string& path);
+/// Reads and validates the whole snapshot file. Fails if the snapshot is not restorable. `visit`
+/// is called with the key of each row.
+Result<SnapshotSurvey> survey_snapshot(const std::string& path, const RestoreBasis& basis,
+                                       FunctionRef<void(std::string_view key)> visit);
 
 struct SnapshotFile {
   std::string id;  ///< SHA-256.

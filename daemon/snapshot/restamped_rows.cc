@@ -10,18 +10,63 @@
 #include "base/run/file.h"
 #include "daemon/snapshot/snapshot_files.h"
 #include "daemon/snapshot/snapshot_reader.h"
+#include "daemon/state/restore/policy.h"
 #include "daemon/tables/etcd/keyspace.h"
+#include "daemon/tables/key.h"
 
 namespace conclave::daemon {
+namespace {
+
+class RowsBeyondConsul final : public RowSource {
+ public:
+  explicit RowsBeyondConsul(ReadSnapshot state) : state_(std::move(state)) {}
+
+  Result<bool> next() override {
+    bool is_found = false;
+    const std::string from = key_ + '\0';
+    const auto take = [&](std::string_view key, std::string_view row) {
+      if (key < from || !is_beyond_consul(key, row)) return true;
+      key_.assign(key);
+      row_.assign(row);
+      is_found = true;
+      return false;
+    };
+    for (; table_ < std::size(tables); ++table_) {
+      if (!reaches_beyond_consul(tables[table_].table)) continue;
+      const std::string prefix = table_key(tables[table_].table);
+      state_.rows().scan_prefix_from(prefix, std::string(std::max(prefix, key_)), take);
+      if (is_found) break;
+    }
+    return is_found;
+  }
+  std::string_view key() const override { return key_; }
+  std::string_view row() const override { return row_; }
+
+ private:
+  const ReadSnapshot state_;
+  std::size_t table_ = 0;
+  std::string key_;
+  std::string row_;
+};
+
+}  // namespace
+
+std::unique_ptr<RowSource> rows_beyond_consul(ReadSnapshot state) {
+  return std::make_unique<RowsBeyondConsul>(std::move(state));
+}
 
 Result<bool> RestampedRows::next() {
   if (!has_waiting_ && !ended_) CONCLAVE_TRY(advance());
-  if (!has_locks_ && (ended_ || waiting_.key > time_key())) add_locks();
-  if (basis_.etcd_revision != 0 && !has_etcd_summary_ &&
-      (ended_ || waiting_.key >= etcd::summary_key())) {
-    add_etcd_summary();
+  CONCLAVE_TRY(advance_kept());
+  add_derived_rows();
+  const bool has_present = next_present_ < basis_.present.size();
+  if (has_kept_ && (ended_ || kept_->key() < waiting_.key) &&
+      (!has_present || kept_->key() < basis_.present[next_present_].first)) {
+    current_ = {kept_->key(), kept_->row()};
+    has_kept_ = false;
+    return true;
   }
-  if (next_present_ < basis_.present.size()) {
+  if (has_present) {
     const auto& [key, row] = basis_.present[next_present_];
     if (ended_ || key <= waiting_.key) {
       if (!ended_ && key == waiting_.key) has_waiting_ = false;
@@ -36,20 +81,32 @@ Result<bool> RestampedRows::next() {
   return true;
 }
 
-/// Their deadlines need the restored state's time. All their keys are still to come.
-void RestampedRows::add_locks() {
-  has_locks_ = true;
-  std::ranges::move(revoked_locks(basis_, stamping_.cluster_time_ms(), stamping_.revision()),
-                    std::back_inserter(basis_.present));
+bool RestampedRows::has_reached(Table table) const {
+  return ended_ || static_cast<Table>(waiting_.key.front()) >= table;
+}
+
+/// Each kind of row depends on earlier rows of the snapshot, and its keys are still to come.
+void RestampedRows::add_derived_rows() {
+  if (has_reached(Table::autopilot) && !std::exchange(has_locks_, true))
+    add(revoked_locks(basis_, stamping_.cluster_time_ms(), stamping_.revision()));
+  if (has_reached(Table::etcd_summary) && !std::exchange(has_etcd_summary_, true) &&
+      basis_.etcd_revision != 0 && (ended_ || waiting_.key != etcd::summary_key())) {
+    add({{etcd::summary_key(), empty_etcd_summary(basis_, stamping_.revision())}});
+  }
+  if (has_reached(Table::grace_periods) && !std::exchange(has_aftermath_, true))
+    add(stamping_.aftermath());
+}
+
+void RestampedRows::add(RowList rows) {
+  std::ranges::move(rows, std::back_inserter(basis_.present));
   std::ranges::sort(basis_.present);
 }
 
-void RestampedRows::add_etcd_summary() {
-  has_etcd_summary_ = true;
-  if (!ended_ && waiting_.key == etcd::summary_key()) return;
-  std::pair row(etcd::summary_key(), empty_etcd_summary(basis_, stamping_.revision()));
-  const auto place = std::ranges::upper_bound(basis_.present, row);
-  basis_.present.insert(place, std::move(row));
+Result<void> RestampedRows::advance_kept() {
+  if (has_kept_ || kept_ == nullptr) return {};
+  CONCLAVE_TRY_ASSIGN(has_kept_, kept_->next());
+  if (!has_kept_) kept_.reset();
+  return {};
 }
 
 Result<void> RestampedRows::advance() {

@@ -1,7 +1,7 @@
 #pragma once
 
-/// A snapshot's rows as the restored state has them (daemon/state/restore.h), in ascending order of
-/// their keys. Blocking; one thread.
+/// A snapshot's rows as the restored state has them (daemon/state/restore/restamping.h), in
+/// ascending order of their keys. Blocking; one thread.
 
 #include <cstddef>
 #include <memory>
@@ -11,14 +11,20 @@
 #include "base/core/result.h"
 #include "daemon/snapshot/row_source.h"
 #include "daemon/snapshot/stream.h"
-#include "daemon/state/restore.h"
+#include "daemon/state/restore/restamping.h"
+#include "daemon/store/store.h"
 
 namespace conclave::daemon {
 
 class RestampedRows final : public RowSource {
  public:
-  RestampedRows(std::unique_ptr<RowSource> snapshot, RestoreBasis basis)
-      : basis_(std::move(basis)), stamping_(basis_), snapshot_(std::move(snapshot)) {}
+  /// `kept`: the present rows that the snapshot's format cannot hold; nullptr = it holds all.
+  RestampedRows(std::unique_ptr<RowSource> snapshot, RestoreBasis basis,
+                std::unique_ptr<RowSource> kept = nullptr)
+      : basis_(std::move(basis)),
+        stamping_(basis_),
+        snapshot_(std::move(snapshot)),
+        kept_(std::move(kept)) {}
   RestampedRows(const RestampedRows&) = delete;
   RestampedRows& operator=(const RestampedRows&) = delete;
 
@@ -29,21 +35,29 @@ class RestampedRows final : public RowSource {
 
  private:
   Result<void> advance();
-
-  void add_locks();
-  void add_etcd_summary();
+  Result<void> advance_kept();
+  bool has_reached(Table table) const;
+  void add_derived_rows();
+  void add(RowList rows);
 
   RestoreBasis basis_;
   Restamping stamping_;
   const std::unique_ptr<RowSource> snapshot_;
+  std::unique_ptr<RowSource> kept_;  ///< nullptr after its last row.
   std::size_t next_present_ = 0;
   SnapshotRow waiting_;  ///< The snapshot's next, when has_waiting_.
   bool has_waiting_ = false;
+  bool has_kept_ = false;  ///< The row of `kept_` was not given yet.
   bool ended_ = false;
-  bool has_locks_ = false;  ///< They are among basis_.present.
+  // Which rows were added to basis_.present.
+  bool has_locks_ = false;
   bool has_etcd_summary_ = false;
+  bool has_aftermath_ = false;
   SnapshotRow current_;
 };
+
+/// The rows of the state that a file in Consul's format leaves alone.
+std::unique_ptr<RowSource> rows_beyond_consul(ReadSnapshot state);
 
 /// Reads all of a snapshot file: what stands against putting it in the place of a state. It costs a
 /// pass over the file, so that no server finds out when the command is committed already.

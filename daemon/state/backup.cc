@@ -1,6 +1,7 @@
 #include "daemon/state/backup.h"
 
 #include <tuple>
+#include <utility>
 
 #include "daemon/state/commands.h"
 #include "daemon/tables/single_rows.h"
@@ -27,6 +28,8 @@ void set_backup_schedule(Step& step, const api::BackupSchedule& schedule) {
   if (moves) {
     state.since = step.wall_time();
     state.last.reset();
+    state.test.reset();
+    state.is_paused = false;
   }
   // A snapshot shows at once whether new keys work.
   const auto keys = [](const api::BackupSchedule& one) {
@@ -45,6 +48,22 @@ void record_backup(Step& step, const api::BackupSummary& made) {
   store_backup_state(step, state);
 }
 
+void record_test(Step& step, const api::BackupTest& test) {
+  api::BackupState state = read_backup_state(step.rows());
+  if (!state.last) return;
+  // Only after the first failure, so that storage that spoils everything does not cause a loop.
+  if (!test.error.empty() && (!state.test || state.test->error.empty())) ++state.requests;
+  state.test = test;
+  store_backup_state(step, state);
+}
+
+void resume_backups(Step& step) {
+  api::BackupState state = read_backup_state(step.rows());
+  if (!std::exchange(state.is_paused, false)) return;
+  ++state.requests;
+  store_backup_state(step, state);
+}
+
 }  // namespace
 
 void request_backup(Step& step) { count_for_backups(step, &api::BackupState::requests); }
@@ -57,6 +76,10 @@ Outcome apply(const ChangeBackups& command, const ApplyTime& time, Rows& rows, C
     set_backup_schedule(step, *command.schedule);
   } else if (command.made) {
     record_backup(step, *command.made);
+  } else if (command.tested) {
+    record_test(step, *command.tested);
+  } else if (command.resumes) {
+    resume_backups(step);
   } else {
     request_backup(step);
   }

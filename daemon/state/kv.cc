@@ -9,6 +9,7 @@
 #include "base/core/text.h"
 #include "daemon/state/commands.h"
 #include "daemon/state/removal.h"
+#include "daemon/state/restore/grace.h"
 #include "daemon/tables/deadlines.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/sessions.h"
@@ -86,6 +87,7 @@ KvRefusal lock(Step& step, const KvOp& op, const std::optional<KvView>& old) {
   if (!old || old->session.empty()) {
     const auto delay = read_row<LockDelay>(step.rows(), lock_delay_key(op.key));
     if (delay && delay->until_ms > step.now_ms()) return KvRefusal::delayed;
+    if (is_withheld(step.rows(), LockKind::session)) return KvRefusal::delayed;
   }
   store(step, op, old, op.session);
   return KvRefusal::none;
@@ -100,6 +102,7 @@ KvRefusal unlock(Step& step, const KvOp& op, const std::optional<KvView>& old) {
 
 KvRefusal cas(Step& step, const KvOp& op, const std::optional<KvView>& old) {
   if (op.index != (old ? old->modify_index : 0)) return KvRefusal::stale;
+  if (is_withheld(step.rows(), op, old ? old->value : "")) return KvRefusal::stale;
   store(step, op, old, old ? old->session : "");
   return KvRefusal::none;
 }

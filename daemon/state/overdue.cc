@@ -5,6 +5,7 @@
 #include "daemon/state/locks/lock.h"
 #include "daemon/state/locks/queue.h"
 #include "daemon/state/removal.h"
+#include "daemon/state/restore/grace.h"
 #include "daemon/state/zookeeper/operations.h"
 #include "daemon/tables/deadlines.h"
 
@@ -21,7 +22,7 @@ Outcome apply(const EndOverdue&, const ApplyTime& time, Rows& rows, ChangeSet& c
 }
 
 bool end_one_overdue(Step& step, std::uint64_t through_ms) {
-  if (end_overdue_hold(step, through_ms)) return true;
+  if (end_overdue_grace(step, through_ms) || end_overdue_hold(step, through_ms)) return true;
   const auto first = first_deadline(step.rows());
   if (!first || first->at_ms > through_ms) return false;
   if (first->what.task != 0) {

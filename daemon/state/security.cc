@@ -1,3 +1,4 @@
+#include "daemon/state/backup.h"
 #include "daemon/state/commands.h"
 #include "daemon/state/step.h"
 #include "daemon/tables/single_rows.h"
@@ -20,6 +21,9 @@ Outcome apply(const SetSecurity& command, const ApplyTime& time, Rows& rows, Cha
     security.rotated_at = step.revision();
   }
   step.put_record(security_key(), security);
+  // A new CA comes with a new seal key, which only a snapshot takes to the backups.
+  const bool has_new_key = before && before->next_sealed_key != security.next_sealed_key;
+  if (has_new_key && step.meta().feature_level >= restore_rules_level) request_backup(step);
   step.mark_changed();
   return step.finish(Outcome{.done = true}, changes);
 }

@@ -20,8 +20,6 @@ namespace {
 
 constexpr std::string_view behavior_release = "release";
 constexpr std::string_view behavior_delete = "delete";
-/// Longer lock-delays count as this, as in Consul.
-constexpr Nanos lock_delay_max = std::chrono::seconds(60);
 
 /// Ids of all checks that end the session when they become critical.
 std::set<std::string> checks_of(const api::Session& session) {

@@ -10,6 +10,9 @@
 
 namespace conclave::daemon {
 
+/// Longer lock-delays count as this, as in Consul.
+inline constexpr Nanos lock_delay_max = std::chrono::seconds(60);
+
 /// Writes a new, valid session with its indexes.
 void put_session(Step& step, api::Session session);
 

@@ -5,6 +5,7 @@
 #include "base/core/bytes.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/locks.h"
+#include "daemon/tables/restore/aftermath.h"
 #include "daemon/tables/row.h"
 
 namespace conclave::daemon {
@@ -44,11 +45,11 @@ std::optional<FirstDeadline> first_deadline(const ReadRows& rows) {
 }
 
 std::optional<std::uint64_t> next_deadline_ms(const ReadRows& rows) {
-  const auto hold = first_hold_end(rows);
-  const auto other = first_deadline(rows);
-  if (hold && other) return std::min(hold->end_ms, other->at_ms);
-  if (hold) return hold->end_ms;
-  return other ? std::optional(other->at_ms) : std::nullopt;
+  std::optional<std::uint64_t> next = first_grace_end_ms(rows);
+  const auto include = [&](std::uint64_t at_ms) { next = std::min(next.value_or(at_ms), at_ms); };
+  if (const auto hold = first_hold_end(rows)) include(hold->end_ms);
+  if (const auto other = first_deadline(rows)) include(other->at_ms);
+  return next;
 }
 
 }  // namespace conclave::daemon

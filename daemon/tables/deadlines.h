@@ -37,7 +37,7 @@ struct FirstDeadline {
 };
 std::optional<FirstDeadline> first_deadline(const ReadRows& rows);
 
-/// The earliest deadline in cluster time, including lock holds.
+/// The earliest deadline in cluster time, including lock holds and grace periods.
 std::optional<std::uint64_t> next_deadline_ms(const ReadRows& rows);
 
 }  // namespace conclave::daemon

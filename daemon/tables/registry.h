@@ -21,7 +21,7 @@ namespace conclave::daemon {
 ///   count    how many rows there are: found by a scan, or known without one
 ///   restore  what a restore does with the snapshot's rows: stamp them with the new revision, keep
 ///            them, or drop them; `present` keeps the current state's rows instead, because they
-///            describe this cluster (daemon/state/restore.cc)
+///            describe this cluster. daemon/state/restore/policy.h has the rest of the choice
 ///   row      the struct that each row encodes
 #define CONCLAVE_TABLES(TABLE)                                                                    \
   /*    tag  name                 type                     count  restore  row */                 \
@@ -116,6 +116,9 @@ namespace conclave::daemon {
   TABLE(0xE8, etcd_versions,       "Index",                 known, kept,    etcd::VersionMark)    \
   TABLE(0xE9, etcd_compare_scans,  "EtcdState",             scan,  dropped, etcd::CompareScan)    \
   TABLE(0xEA, etcd_reservation,    "EtcdState",             scan,  dropped, etcd::Reservation)    \
+  TABLE(0xF0, grace_periods,       "Restore",               scan,  dropped, GracePeriod)          \
+  TABLE(0xF1, last_restore,        "Restore",               scan,  dropped, LastRestore)          \
+  TABLE(0xF2, absent_members,      "Restore",               scan,  dropped, api::Member)          \
   /* The last table of all: LMDB fills pages only at the end of a database. */                    \
   TABLE(0xFE, etcd_log,            "EtcdVersion",           known, kept,    etcd::LogEntry)
 

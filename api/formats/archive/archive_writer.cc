@@ -23,11 +23,13 @@ std::string padded(std::string bytes) {
 
 }  // namespace
 
-ArchiveWriter::ArchiveWriter(ArchiveMeta meta, Descriptor state, std::int64_t unix_seconds)
+ArchiveWriter::ArchiveWriter(ArchiveMeta meta, Descriptor state, std::int64_t unix_seconds,
+                             Compression compression)
     : meta_(std::move(meta)),
       meta_json_(encode_archive_meta(meta_)),
       state_(std::move(state)),
-      unix_seconds_(unix_seconds) {}
+      unix_seconds_(unix_seconds),
+      gzip_(compression) {}
 
 Result<std::string> ArchiveWriter::next() {
   std::string out;

@@ -19,7 +19,8 @@ namespace conclave::api {
 class ArchiveWriter {
  public:
   /// `state`: a file of meta.size bytes.
-  ArchiveWriter(ArchiveMeta meta, Descriptor state, std::int64_t unix_seconds);
+  ArchiveWriter(ArchiveMeta meta, Descriptor state, std::int64_t unix_seconds,
+                Compression compression = Compression::fast);
   ArchiveWriter(const ArchiveWriter&) = delete;
   ArchiveWriter& operator=(const ArchiveWriter&) = delete;
 

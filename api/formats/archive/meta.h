@@ -46,6 +46,9 @@ struct ArchiveMeta {
   ArchiveConfiguration configuration;
   std::uint64_t configuration_index = 0;
   std::uint64_t size = 0;  ///< Size of state.bin.
+  /// Of the cluster that saved it. Files of Consul and of releases before 0.4.0 have neither.
+  std::string cluster_id;
+  std::uint64_t recovery_epoch = 0;
 
   static constexpr auto fields() {
     return FieldTable{field(0, "Version", &ArchiveMeta::version),
@@ -55,7 +58,9 @@ struct ArchiveMeta {
                       field(0, "Peers", &ArchiveMeta::peers),
                       field(0, "Configuration", &ArchiveMeta::configuration),
                       field(0, "ConfigurationIndex", &ArchiveMeta::configuration_index),
-                      field(0, "Size", &ArchiveMeta::size)};
+                      field(0, "Size", &ArchiveMeta::size),
+                      field(0, "ClusterID", &ArchiveMeta::cluster_id, Show::omit_empty),
+                      field(0, "RecoveryEpoch", &ArchiveMeta::recovery_epoch, Show::omit_empty)};
   }
 };
 

@@ -13,10 +13,10 @@
 #include "cli/agent/config/load_config.h"
 #include "cli/agent/process/host_interfaces.h"
 #include "cli/agent/process/security/enrol.h"
-#include "cli/agent/process/security/node_security.h"
 #include "cli/agent/process/surroundings.h"
 #include "cli/commands/flags.h"
 #include "cli/commands/reload_report.h"
+#include "cli/offline/node_security.h"
 
 namespace conclave::cli {
 namespace {

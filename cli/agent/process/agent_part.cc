@@ -88,6 +88,10 @@ void AgentPart::start() {
   thread_ = run_on_own_thread(loop_);
 }
 
+void AgentPart::sync_after_restore() {
+  loop_.post([this] { syncer_.sync_after_restore(); });
+}
+
 void AgentPart::sync_soon() {
   loop_.post([this] { syncer_.sync_soon(); });
 }

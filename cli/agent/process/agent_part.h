@@ -56,6 +56,8 @@ class AgentPart final : public agent::AgentHost {
   void start();
   /// Call when a leader can be reached again: updates the catalog. Any loop.
   void sync_soon();
+  /// Call when the catalog was replaced. Any loop.
+  void sync_after_restore();
   /// `listener` runs on main with SyncOptions::on_problem's text. Set it before the start.
   void on_sync_problem(std::function<void(const std::string&)> listener) {
     on_sync_problem_ = std::move(listener);

@@ -206,7 +206,8 @@ Task<Result<agent::ServerCalls::HoldState>> ClientPart::renew(std::string addres
                       .passed_on = reply->passed_on,
                       .members = reply->members,
                       .renew_period = period,
-                      .renew_in = reply->renew_in};
+                      .renew_in = reply->renew_in,
+                      .restored_at = reply->restored_at};
 }
 
 bool ClientPart::has_recent_contact() const {

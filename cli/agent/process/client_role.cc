@@ -106,6 +106,7 @@ void ClientRole::connect(AgentPart& agent) {
   agent.add_routes(router_);
   problems_.add_route(router_, agent);
   client_.link().on_reached([at = &agent] { at->sync_soon(); });
+  client_.link().on_restored([at = &agent] { at->sync_after_restore(); });
 }
 
 void ClientRole::serve(std::vector<HttpSocket> sockets) {

@@ -23,4 +23,7 @@ inline const FlagSpec backup_format_flag =
 Result<api::BackupReport> call_backups(const AgentClient& client, const std::string& method,
                                        std::string_view suffix = {}, std::string body = {});
 
+/// The leader's report, or without a leader that of any server.
+Result<api::BackupReport> read_backups_anyhow(const Invocation& call);
+
 }  // namespace conclave::cli

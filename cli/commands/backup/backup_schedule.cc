@@ -127,6 +127,12 @@ std::string backup_status_text(const api::BackupReport& report) {
             ? "nothing yet"
             : fmt::format("{} ({})", report.restorable_until, seconds_ago(report.lag_seconds))) +
            (report.is_lagging ? ": LATE" : "")}};
+  if (const auto& test = report.test) {
+    const std::string_view passed = test->was_built ? "built" : "checksums compared";
+    rows.push_back({"Last test", fmt::format("{} ({})", test->time,
+                                             test->error.empty() ? std::string(passed)
+                                                                 : "FAILED: " + test->error)});
+  }
   if (const auto& running = report.running) {
     rows.push_back({"Under way",
                     running->total_bytes == 0
@@ -161,14 +167,15 @@ const DeclaredCommand backup_schedule_command({
     .help = R"(
   Turns scheduled backups on, or changes their settings; settings that are not given stay. The
   cluster then stores snapshots, and ships the changes between them. The command waits for the
-  first snapshot in a new destination.
+  first snapshot in a new destination. That replaces the old one only if it works from all servers.
 
       $ conclave backup schedule -to s3://acme-backups/conclave -public-key backup.pub
       $ conclave backup schedule -interval 1h -retain 48)",
     .flags = {{"to", false, "a directory on the servers, or s3://BUCKET/PREFIX"},
               {"interval", false, "time between snapshots [6h]"},
               {"ship-interval", false, "time between shipments of changes [5s]"},
-              {"retain", false, "number of snapshots to keep [28]"},
+              {"retain", false,
+               "intervals that stay restorable, and snapshots to keep at least [28]"},
               {"max-age", false, "delete older snapshots, except the newest [0s: no limit]"},
               {"public-key", false, "PEM file with the key or certificate to encrypt for"},
               {"access-key-id", false, "S3 access key [the servers' environment or role]"},
@@ -196,10 +203,11 @@ const DeclaredCommand backup_now_command({
 });
 
 Result<int> run_backup_status(const Invocation& call) {
-  CONCLAVE_TRY_ASSIGN(const auto report, call_backups(call.client(), "GET"));
+  CONCLAVE_TRY_ASSIGN(const auto report, read_backups_anyhow(call));
   call.out << (call.wants_json() ? api::indent_json(api::to_json(report))
                                  : backup_status_text(report));
-  return report.error.empty() && !report.is_overdue && !report.is_lagging ? exit_ok : exit_failed;
+  const bool has_failed = !report.error.empty() || (report.test && !report.test->error.empty());
+  return !has_failed && !report.is_overdue && !report.is_lagging ? exit_ok : exit_failed;
 }
 
 const DeclaredCommand backup_status_command({
@@ -232,6 +240,14 @@ const DeclaredCommand backup_stop_command({
 });
 
 }  // namespace
+
+Result<api::BackupReport> read_backups_anyhow(const Invocation& call) {
+  auto report = call_backups(call.client(), "GET");
+  if (report || report.error().reason != Reason::no_leader) return report;
+  call.err << "Warning: the cluster has no leader, so this is what one server knows\n";
+  return call.client().get<api::BackupReport>("/v1/operator/backup",
+                                              {{.name = "stale", .value = {}, .bare = true}});
+}
 
 Result<api::BackupReport> call_backups(const AgentClient& client, const std::string& method,
                                        std::string_view suffix, std::string body) {

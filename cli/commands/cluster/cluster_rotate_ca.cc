@@ -44,7 +44,8 @@ Result<int> run_cluster_rotate_ca(const Invocation& call) {
     call.out << "done\n";
   }
   call.out << "The CA has been rotated and all join tokens are invalid. Other tokens are "
-              "unchanged: if a disk was stolen, rotate them too.\n";
+              "unchanged: if a disk was stolen, rotate them too, and replace the keys of links "
+              "and the S3 secret.\n";
   return exit_ok;
 }
 

@@ -120,7 +120,7 @@ const DeclaredCommand cluster_link_command({
     .help = R"(
   Links this datacenter to the one that created the token; "-" reads it from standard input. Only
   that one needs an open port. If their ACL objects clash, the command lists the clashes and stops.
-  Nothing is deleted.
+  Only copies from a former primary are deleted.
 
       $ conclave cluster link -plan TOKEN
       $ conclave cluster link TOKEN)",

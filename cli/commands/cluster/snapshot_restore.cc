@@ -7,6 +7,7 @@
 
 #include <cerrno>
 #include <filesystem>
+#include <istream>
 
 #include "api/model/restore_plan.h"
 #include "base/core/printable.h"
@@ -27,6 +28,51 @@ Result<std::string> read_piece(const Descriptor& file, const std::string& path) 
   piece.resize(static_cast<std::size_t>(got));
   return piece;
 }
+
+/// A dry run has a route of its own: an earlier release would ignore a parameter, and restore.
+Result<api::ClientResponse> upload_snapshot(const Invocation& call, const SizedFile& snapshot,
+                                            bool is_dry_run) {
+  const AgentClient& client = call.client();
+  Progress progress(call.err, is_dry_run ? "Checking" : "Restoring");
+  progress.set_total(snapshot.size);
+  AgentClient::Transfer upload{.source_bytes = snapshot.size};
+  upload.source = [&] {
+    auto piece = read_piece(snapshot.file, "the snapshot");
+    if (piece) progress.add(piece->size());
+    return piece;
+  };
+  if (!is_dry_run) upload.query = {{.name = "plan", .value = {}, .bare = true}};
+  if (const auto grace = call.flags.value("grace")) upload.query.push_back({"grace", *grace});
+  auto response = is_dry_run ? client.transfer("POST", "/v1/operator/restore-plan", upload)
+                             : client.transfer("PUT", "/v1/snapshot", upload);
+  if (response && is_dry_run && response->status == 404) {
+    return refuse("-dry-run needs servers and agents of release 0.3.0 or later");
+  }
+  if (response && response->status != 200) return std::unexpected(unexpected_response(*response));
+  return response;
+}
+
+void print_plan(std::ostream& out, const api::ClientResponse& response) {
+  const auto plan = decode_answer<api::RestorePlan>(response.body);
+  if (!plan) return;  // An earlier release has answered.
+  out << fmt::format("Keys: {}, nodes: {}, service instances: {}, sessions: {}, tasks: {}\n",
+                     plan->keys, plan->nodes, plan->services, plan->sessions, plan->tasks);
+  for (const std::string& note : plan->notes) out << printable(note) << "\n";
+}
+
+/// Shows the report first, since it names the tokens that come back. Rewinds the archive.
+Result<bool> ask_before_restore(const Invocation& call, const SizedFile& archive) {
+  const off_t start = ::lseek(archive.file.get(), 0, SEEK_CUR);
+  const auto plan = upload_snapshot(call, archive, true);
+  if (::lseek(archive.file.get(), start, SEEK_SET) != start)
+    return fail_errno("read", "the snapshot", errno);
+  call.out << "This replaces the whole state of the cluster at " << call.client().address()
+           << ".\n";
+  if (plan) print_plan(call.out, *plan);
+  return has_typed(call.terminal, "restore");
+}
+
+}  // namespace
 
 /// A request names its length first, so a pipe is copied to a temporary file.
 Result<SizedFile> open_snapshot(const std::string& path) {
@@ -52,72 +98,33 @@ Result<SizedFile> open_snapshot(const std::string& path) {
   return copy;
 }
 
-/// A dry run has a route of its own: an earlier release would ignore a parameter, and restore.
-Result<api::ClientResponse> upload_snapshot(const AgentClient& client, const SizedFile& snapshot,
-                                            bool is_dry_run, std::ostream& err) {
-  Progress progress(err, is_dry_run ? "Checking" : "Restoring");
-  progress.set_total(snapshot.size);
-  AgentClient::Transfer upload{.source_bytes = snapshot.size};
-  upload.source = [&] {
-    auto piece = read_piece(snapshot.file, "the snapshot");
-    if (piece) progress.add(piece->size());
-    return piece;
-  };
-  if (!is_dry_run) upload.query = {{.name = "plan", .value = {}, .bare = true}};
-  auto response = is_dry_run ? client.transfer("POST", "/v1/operator/restore-plan", upload)
-                             : client.transfer("PUT", "/v1/snapshot", upload);
-  if (response && is_dry_run && response->status == 404) {
-    return refuse("-dry-run needs servers and agents of release 0.3.0 or later");
+bool must_ask(const Invocation& call) {
+  return call.terminal.is_screen && ::isatty(STDIN_FILENO) == 1 && !call.flags.is_on("yes");
+}
+
+bool has_typed(Terminal& terminal, std::string_view word) {
+  terminal.out << fmt::format("\nType \"{}\" to continue: ", word) << std::flush;
+  std::string answer;
+  std::getline(terminal.in, answer);
+  return answer == word;
+}
+
+Result<int> restore_archive(const Invocation& call, const SizedFile& archive) {
+  const bool is_dry_run = call.flags.is_on("dry-run");
+  if (!is_dry_run && must_ask(call)) {
+    CONCLAVE_TRY_ASSIGN(const bool goes_on, ask_before_restore(call, archive));
+    if (!goes_on) return complain(call.terminal, "Nothing was changed.");
   }
-  if (response && response->status != 200) return std::unexpected(unexpected_response(*response));
-  return response;
-}
-
-void print_plan(std::ostream& out, const api::ClientResponse& response) {
-  const auto plan = decode_answer<api::RestorePlan>(response.body);
-  if (!plan) return;  // An earlier release has answered.
-  out << fmt::format("Keys: {}, nodes: {}, service instances: {}, sessions: {}, tasks: {}\n",
-                     plan->keys, plan->nodes, plan->services, plan->sessions, plan->tasks);
-  for (const std::string& note : plan->notes) out << printable(note) << "\n";
-}
-
-Result<int> run_snapshot_restore(const Invocation& call) {
-  const auto archive = open_snapshot(call.arguments.front());
-  if (!archive) return fail("Error restoring snapshot", archive.error());
-  return restore_archive(call.terminal, call.client(), *archive, call.flags.is_on("dry-run"));
-}
-
-const DeclaredCommand snapshot_restore_command({
-    .name = "snapshot restore",
-    .summary = "Restore the cluster's state from a snapshot",
-    .synopsis = "[flags] FILE",
-    .help = R"(
-  Replaces the content of the cluster with a snapshot that was saved by `snapshot save` here or
-  by Consul. FILE may be - for standard input. The cluster keeps its members, its CA and the
-  tokens of its nodes. The command reports which tokens are valid afterwards, and what it could
-  not restore.
-
-      $ conclave snapshot restore -dry-run backup.snap
-      $ conclave snapshot restore backup.snap)",
-    .flags = {{"dry-run", true, "only show what a restore would do"}},
-    .arguments = {1, 1, "Missing FILE argument", "Too many arguments (expected 1, got {count})"},
-    .run = run_snapshot_restore,
-});
-
-}  // namespace
-
-Result<int> restore_archive(Terminal& terminal, const AgentClient& client, const SizedFile& archive,
-                            bool is_dry_run) {
-  const auto response = upload_snapshot(client, archive, is_dry_run, terminal.err);
+  const auto response = upload_snapshot(call, archive, is_dry_run);
   if (!response) return fail("Error restoring snapshot", response.error());
-  terminal.out << (is_dry_run ? "Nothing was changed. A restore would do this:\n"
-                              : "Restored snapshot\n");
+  call.out << (is_dry_run ? "Nothing was changed. A restore would do this:\n"
+                          : "Restored snapshot\n");
   if (const std::string_view unused = response->header("x-conclave-unused"); !unused.empty()) {
-    terminal.out << "Stored without effect, for a later version or for a migration back to Consul: "
-                 << unused << "\n";
+    call.out << "Stored without effect, for a later version or for a migration back to Consul: "
+             << unused << "\n";
   }
   // Scripts compare the output of a restore with Consul's.
-  print_plan(is_dry_run ? terminal.out : terminal.err, *response);
+  print_plan(is_dry_run ? call.out : call.err, *response);
   return exit_ok;
 }
 

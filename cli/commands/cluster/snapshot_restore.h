@@ -1,11 +1,13 @@
 #pragma once
 
-/// The upload of `snapshot restore`, for commands that make the file themselves.
+/// The upload that replaces the whole state, for `snapshot restore` and `backup restore`.
 
 #include <cstdint>
+#include <string>
+#include <string_view>
 
 #include "base/run/file.h"
-#include "cli/commands/client_flags.h"
+#include "cli/commands/command.h"
 
 namespace conclave::cli {
 
@@ -15,8 +17,16 @@ struct SizedFile {
   std::uint64_t size = 0;
 };
 
-/// Restores it, or only asks what a restore would do, and prints the result. Returns the exit code.
-Result<int> restore_archive(Terminal& terminal, const AgentClient& client, const SizedFile& archive,
-                            bool is_dry_run);
+/// `path` may be "-" for standard input.
+Result<SizedFile> open_snapshot(const std::string& path);
+
+/// Whether the command runs on a terminal and without -yes. Scripts are never asked.
+bool must_ask(const Invocation& call);
+/// Asks the user to type `word`.
+bool has_typed(Terminal& terminal, std::string_view word);
+
+/// Restores it, or with -dry-run only asks what a restore would do, and prints the result. Returns
+/// the exit code.
+Result<int> restore_archive(const Invocation& call, const SizedFile& archive);
 
 }  // namespace conclave::cli

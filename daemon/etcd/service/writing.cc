@@ -15,6 +15,7 @@
 #include "daemon/request/write.h"
 #include "daemon/state/cost/command_cost.h"
 #include "daemon/state/etcd/changes.h"
+#include "daemon/state/restore/grace.h"
 
 namespace conclave::daemon::etcd {
 namespace {
@@ -35,16 +36,24 @@ bool is_large(Keyspace& keyspace, const Command& command) {
   return expected_rows(command, whole_state(keyspace.context).rows()) >= command_rows_max;
 }
 
-/// Waits until no revision is pending. A large change waits longer, so that the small ones that
-/// have waited get in before it holds them up again. False if the deadline has passed.
-Task<bool> await_writable(Keyspace* keyspace, const Client* client, bool is_large, Nanos deadline) {
+bool is_writable(Keyspace& keyspace, const EtcdChange& change) {
+  const auto* txn = std::get_if<EtcdTxn>(&change);
+  return keyspace.summary().pending_revision == 0 &&
+         (txn == nullptr || !is_withheld(whole_state(keyspace.context).rows(), txn->request));
+}
+
+/// Waits until no revision is pending, and no grace period holds the change back. A large change
+/// waits longer, so that the small ones that have waited get in before it holds them up again.
+/// False if the deadline has passed.
+Task<bool> await_writable(Keyspace* keyspace, const Client* client, const EtcdChange* change,
+                          bool is_large, Nanos deadline) {
   const int polls_needed = is_large ? large_change_polls : 1;
   for (int free_polls = 0; free_polls < polls_needed;) {
     const Nanos now = keyspace->context.clock.boot_now();
     if (now >= deadline) co_return false;
     if (!client->requester.cancellation.check(now)) break;
     co_await sleep_for(keyspace->context.loop, busy_poll_interval);
-    free_polls = keyspace->summary().pending_revision == 0 ? free_polls + 1 : 0;
+    free_polls = is_writable(*keyspace, *change) ? free_polls + 1 : 0;
   }
   co_return true;
 }
@@ -72,7 +81,7 @@ Task<GrpcResult<Outcome>> commit_change(Keyspace* keyspace, const Client* client
   for (bool must_wait = is_large_change, is_first = true;; is_first = false) {
     if (must_wait) {
       if (deadline == Nanos{}) deadline = keyspace->context.clock.boot_now() + busy_wait_max;
-      if (!co_await await_writable(keyspace, client, is_large_change, deadline))
+      if (!co_await await_writable(keyspace, client, change, is_large_change, deadline))
         co_return fail_with(EtcdError::busy);
     }
     if (must_wait || !is_first) {

@@ -1,4 +1,5 @@
-// Endpoints for scheduled backups. Each answers with the report.
+// Endpoints for scheduled backups, which answer with the report, and the confirmation that ends
+// their pause after a recovery.
 
 #include <string>
 #include <utility>
@@ -7,7 +8,9 @@
 #include "api/codec/writer.h"
 #include "api/rest/respond.h"
 #include "base/core/printable.h"
+#include "base/run/run_on.h"
 #include "daemon/backup/backups.h"
+#include "daemon/federation/federation.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
 #include "daemon/request/read.h"
@@ -50,10 +53,13 @@ Task<api::Response> backups::schedule(ServerContext* context, Requester requeste
   if (!wanted) co_return api::error_response(wanted.error());
   const backup::DestinationRisk risk = co_await context->backups->risk_of(wanted->destination);
   if (risk.is_temporary) co_return api::error_response({ErrorCode::bad_request, risk.reason});
+  const auto trial = co_await context->backups->try_destination(*wanted);
+  if (!trial) co_return api::error_response(trial.error());
   ChangeBackups change{.schedule = std::move(*wanted)};
   api::Response response =
       co_await change_backups(context, std::move(requester), std::move(change));
-  if (!risk.reason.empty()) response.set_header("X-Conclave-Warning", printable(risk.reason));
+  const std::string& warning = risk.reason.empty() ? *trial : risk.reason;
+  if (!warning.empty()) response.set_header("X-Conclave-Warning", printable(warning));
   co_return response;
 }
 
@@ -73,11 +79,29 @@ Task<api::Response> backups::stop(ServerContext* context, Requester requester, a
 
 Task<api::Response> backups::request(ServerContext* context, Requester requester, api::Request,
                                      std::string) {
-  if (!(co_await context->backups->report()).enabled) {
+  const api::BackupReport report = co_await context->backups->report();
+  if (report.is_paused) co_return api::error_response({ErrorCode::conflict, report.error});
+  if (!report.enabled) {
     co_return api::error_response(
         {ErrorCode::conflict, "backups are off: turn them on with `conclave backup schedule`"});
   }
   co_return co_await change_backups(context, std::move(requester), {});
+}
+
+Task<api::Response> backups::confirm_recovery(ServerContext* context, Requester requester,
+                                              api::Request, std::string) {
+  const auto barrier = co_await await_barrier(context, &requester, {});
+  if (!barrier) co_return api::error_response(barrier.error());
+  Federation* const federation = context->federation;
+  Result<bool> had_paused_links = false;
+  if (federation != nullptr)
+    had_paused_links = co_await run_on(federation->parts().main, federation->resume());
+  if (!had_paused_links) co_return api::error_response(had_paused_links.error());
+  if (!(co_await context->backups->report()).is_paused)
+    co_return api::json_response(*had_paused_links ? "true" : "false");
+  api::Response response =
+      co_await change_backups(context, std::move(requester), {.resumes = true});
+  co_return response.status == 200 ? api::json_response("true") : std::move(response);
 }
 
 }  // namespace conclave::daemon

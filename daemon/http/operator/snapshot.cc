@@ -10,7 +10,6 @@
 #include "api/rest/respond.h"
 #include "base/run/file.h"
 #include "daemon/backup/snapshot_archive.h"
-#include "daemon/etcd/service/browsing.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/operator/snapshot_upload.h"
 #include "daemon/http/read.h"
@@ -20,9 +19,8 @@
 #include "daemon/request/guarded.h"
 #include "daemon/request/write.h"
 #include "daemon/snapshot/access_rows.h"
-#include "daemon/state/restore.h"
+#include "daemon/state/restore/counters.h"
 #include "daemon/tables/single_rows.h"
-#include "daemon/zookeeper/service/browsing.h"
 
 namespace conclave::daemon {
 
@@ -30,6 +28,7 @@ namespace {
 
 /// What was put in place and is not used here, "ConfigEntry 2, FederationState 1".
 constexpr const char* unused_header = "X-Conclave-Unused";
+constexpr Nanos chosen_grace_max = std::chrono::hours(24);
 
 /// An archive on its way out; the file stays for as long.
 class ArchiveBody final : public api::BodyStream {
@@ -59,6 +58,21 @@ std::string list(const std::map<std::string, std::uint64_t>& counts) {
   return out;
 }
 
+Result<std::optional<Nanos>> grace_of(const api::Request& request) {
+  const auto text = request.parameter("grace");
+  if (!text) return std::nullopt;
+  const auto grace = parse_duration(*text);
+  if (grace && *grace >= Nanos{} && *grace <= chosen_grace_max) return *grace;
+  return refuse("grace must be a duration from 0s to 24h");
+}
+
+/// A server of an earlier release would stop at a snapshot that it cannot read.
+bool must_raise_level(const ServerContext& context, const SnapshotUpload::Arrived& arrived) {
+  const std::uint64_t level = current_feature_level(context);
+  return (arrived.feature_level >= release_0_3_level && level < arrived.feature_level) ||
+         (arrived.needs_rules && level < restore_rules_level);
+}
+
 /// The uploaded snapshot, fitted to the cluster as it is now.
 Task<Result<SnapshotUpload::Arrived>> receive_snapshot(ServerContext* context,
                                                        const Requester* requester,
@@ -67,32 +81,30 @@ Task<Result<SnapshotUpload::Arrived>> receive_snapshot(ServerContext* context,
   const auto upload = std::dynamic_pointer_cast<SnapshotUpload>(request->sink);
   // It was refused when it began, whatever the token grants by now.
   if (upload == nullptr) co_return fail(ErrorCode::denied, "Permission denied");
+  CONCLAVE_CO_TRY_ASSIGN(const auto grace, grace_of(*request));
   CONCLAVE_CO_TRY(co_await await_barrier(context, requester, api::ReadOptions{}));
   CONCLAVE_CO_TRY_ASSIGN(auto target, read_restore_target(*context, *requester));
-  auto arrived = co_await upload->finish(std::move(target), is_dry_run);
-  if (is_dry_run && arrived && !arrived->unused.empty()) {
-    arrived->plan.notes.push_back(
-        "Stored but not used, for a later version or a migration back to Consul: " +
-        list(arrived->unused));
+  CONCLAVE_CO_TRY_ASSIGN(auto arrived,
+                         co_await upload->finish(std::move(target), grace, is_dry_run));
+  std::vector<std::string>& notes = arrived.plan.notes;
+  if (is_dry_run && !arrived.unused.empty()) {
+    notes.push_back("Stored but not used, for a later version or a migration back to Consul: " +
+                    list(arrived.unused));
   }
-  if (arrived && arrived->etcd_keys == 0 && context->keyspace != nullptr) {
-    if (const std::uint64_t lost = etcd::count_all_keys(*context->keyspace); lost > 0) {
-      arrived->plan.notes.push_back(fmt::format(
-          "The snapshot has no etcd keys, so the restore deletes this cluster's ({}).", lost));
-    }
-  }
-  if (const std::uint64_t lost = zookeeper::count_own_nodes(*context);
-      arrived && arrived->znodes == 0 && lost > 0) {
-    arrived->plan.notes.push_back(fmt::format(
-        "The snapshot has no ZooKeeper nodes, so the restore deletes this cluster's ({}).", lost));
+  if (current_feature_level(*context) < restore_rules_level &&
+      !must_raise_level(*context, arrived)) {
+    notes.emplace_back(
+        "At this feature level a restore can give a lock two holders. Stop the holders, or run "
+        "`conclave operator feature-level -raise`, before you restore.");
+  } else if (!arrived.grace_note.empty()) {
+    notes.push_back(arrived.grace_note);
   }
   co_return arrived;
 }
 
-/// A server of an earlier release would stop at a snapshot that it cannot read.
 Task<Result<Outcome>> restore_snapshot(ServerContext* context, SnapshotUpload::Arrived arrived) {
   std::uint64_t level = current_feature_level(*context);
-  if (arrived.feature_level >= release_0_3_level && level < arrived.feature_level) {
+  if (must_raise_level(*context, arrived)) {
     if (const auto raised = co_await raise_feature_level(context); !raised) {
       ::unlink(arrived.path.c_str());
       co_return fail("the snapshot needs a higher feature level", raised.error());
@@ -102,6 +114,7 @@ Task<Result<Outcome>> restore_snapshot(ServerContext* context, SnapshotUpload::A
   Restore what{.sha256 = std::move(arrived.id), .size = arrived.size};
   if (level >= release_0_3_level)
     what.revision_floor = revision_floor_at(context->clock.wall_now());
+  if (level >= restore_rules_level) what.rules = arrived.rules;
   co_return co_await context->snapshots->restore(std::move(arrived.path), std::move(what));
 }
 

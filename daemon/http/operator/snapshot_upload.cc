@@ -9,11 +9,10 @@
 #include "base/core/hash.h"
 #include "base/core/text.h"
 #include "base/run/file.h"
-#include "daemon/consul_snapshot/access_records.h"
 #include "daemon/consul_snapshot/import.h"
+#include "daemon/http/operator/restore_report.h"
 #include "daemon/snapshot/access_rows.h"
 #include "daemon/store/write_out.h"
-#include "daemon/tables/acl.h"
 
 namespace conclave::daemon {
 namespace {
@@ -31,25 +30,6 @@ Result<void> check_space(const std::string& directory, std::uint64_t state_bytes
               fmt::format("the leader's disk is too full for this snapshot: it needs {} bytes in "
                           "{}, where {} are free: free some space",
                           state_bytes * space_factor, directory, free));
-}
-
-/// What the snapshot has and a restore does not bring back, or not in working order.
-void note_losses(SnapshotSurvey& survey, const Seal* seal, std::vector<std::string>& notes) {
-  constexpr std::pair<Table, std::string_view> dropped[] = {
-      {Table::lock_requests, "holders and waiters of fair locks"},
-      {Table::changes, "changes in history"}};
-  for (const auto& [table, what] : dropped) {
-    const std::uint64_t count = survey.row_counts[table];
-    if (count > 0) notes.push_back(fmt::format("Not restored: {} ({}).", what, count));
-  }
-  std::vector<std::string> sealed;
-  visit_acl_auth_methods(survey.access_rows, [&](const api::AclAuthMethod& method) {
-    if (reveal_config(method.config, seal).contains("<hidden>")) sealed.push_back(method.name);
-    return true;
-  });
-  if (sealed.empty()) return;
-  notes.push_back("Auth methods whose secrets this cluster cannot decrypt; write them again: " +
-                  some_of(sealed) + ".");
 }
 
 }  // namespace
@@ -89,9 +69,16 @@ struct SnapshotUpload::Work {
   }
 
   /// Completes `arrived`, and writes into the file what stays of the target's access control.
-  Result<void> plan(const RestoreTarget& target, bool is_dry_run, const std::string& new_path) {
-    CONCLAVE_TRY_ASSIGN(SnapshotSurvey survey, survey_snapshot(path));
-    RestoredAccess access = restore_access(survey.access_rows, target);
+  Result<void> plan(const RestoreTarget& target, const ReadRows& present, bool is_dry_run,
+                    const std::string& new_path) {
+    const bool is_consul_format = arrived.rules.is_consul_format;
+    LostKeys lost(present);
+    const auto see = [&](std::string_view key) {
+      if (is_dry_run) lost.see(key);
+    };
+    CONCLAVE_TRY_ASSIGN(SnapshotSurvey survey,
+                        survey_snapshot(path, restore_basis(present, 0, arrived.rules), see));
+    RestoredAccess access = restore_access(survey.access_rows, target, is_consul_format);
     auto& counts = survey.row_counts;
     arrived.feature_level = read_meta(survey.access_rows).feature_level;
     arrived.plan = {.keys = counts[Table::kv],
@@ -100,23 +87,20 @@ struct SnapshotUpload::Work {
                     .sessions = counts[Table::sessions],
                     .tasks = counts[Table::tasks],
                     .notes = std::move(access.notes)};
-    arrived.etcd_keys = counts[Table::etcd_keys];
-    if (arrived.etcd_keys > 0 || counts[Table::etcd_leases] > 0) {
-      arrived.plan.notes.push_back(fmt::format("Also restored: etcd keys ({}) and leases ({}).",
-                                               arrived.etcd_keys, counts[Table::etcd_leases]));
-    }
-    arrived.znodes = counts[Table::znodes];
-    if (arrived.znodes > 0) {
-      arrived.plan.notes.push_back(fmt::format(
-          "Also restored: ZooKeeper nodes ({}). All ZooKeeper sessions expire.", arrived.znodes));
-    }
-    note_losses(survey, seal.get(), arrived.plan.notes);
+    arrived.grace_note = describe_grace(survey.grace_times);
+    arrived.needs_rules = is_consul_format && uses_other_protocols(present);
+    note_other_protocols(survey, present, is_consul_format, arrived.plan.notes);
+    note_losses(survey, access.rows, seal.get(), arrived.plan.notes);
     if (consul && !consul->dropped_tokens().empty()) {
       arrived.plan.notes.push_back(fmt::format(
           "Not restored: legacy tokens from before Consul 1.4, with embedded rules ({}): {}.",
           consul->dropped_tokens().size(), some_of(consul->dropped_tokens())));
     }
-    if (is_dry_run) return {};
+    if (is_dry_run) {
+      if (std::string note = lost.note(is_consul_format); !note.empty())
+        arrived.plan.notes.push_back(std::move(note));
+      return {};
+    }
     if (access.rows != survey.access_rows) {
       CONCLAVE_TRY_ASSIGN(SnapshotFile merged,
                           replace_access_rows(path, survey.access_rows, access.rows, new_path));
@@ -176,6 +160,7 @@ Task<void> SnapshotUpload::drain() {
 }
 
 Task<Result<SnapshotUpload::Arrived>> SnapshotUpload::finish(RestoreTarget target,
+                                                             std::optional<Nanos> grace,
                                                              bool is_dry_run) {
   const auto self = shared_from_this();
   while (busy_ || !waiting_.empty()) {
@@ -197,9 +182,18 @@ Task<Result<SnapshotUpload::Arrived>> SnapshotUpload::finish(RestoreTarget targe
   } else {
     arrived.id = encode_hex(work_->digest.finish());
   }
+  auto present = co_await service_.present();
+  arrived.rules = {
+      .is_consul_format = work_->consul.has_value(),
+      .knows_holders = !meta->cluster_id.empty() && meta->cluster_id == present->cluster_id,
+      .has_grace = grace.has_value(),
+      .grace_ms =
+          static_cast<std::uint64_t>(grace.value_or(Nanos{}) / std::chrono::milliseconds(1))};
   const Result<void> planned =
-      co_await on_worker([target = std::move(target), is_dry_run, new_path = service_.new_path()](
-                             Work& work) { return work.plan(target, is_dry_run, new_path); });
+      co_await on_worker([target = std::move(target), present = std::move(present), is_dry_run,
+                          new_path = service_.new_path()](Work& work) {
+        return work.plan(target, present->state.snapshot.rows(), is_dry_run, new_path);
+      });
   if (!planned) co_return std::unexpected(planned.error());
   if (!is_dry_run) arrived.path = std::exchange(work_->path, {});
   co_return std::move(arrived);

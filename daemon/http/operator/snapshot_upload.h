@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "api/formats/archive/archive_reader.h"
@@ -26,9 +27,10 @@ class SnapshotUpload final : public api::BodySink,
     std::string path;  ///< The caller's, to be restored or removed; "" after a dry run.
     api::RestorePlan plan;
     std::uint64_t feature_level = 0;
-    std::uint64_t etcd_keys = 0;
-    std::uint64_t znodes = 0;
-    std::string id;  ///< SHA-256 of the state, as it was computed here.
+    RestoreRules rules;
+    std::string grace_note;    ///< For the plan, if the restore follows `rules`.
+    bool needs_rules = false;  ///< Without them, it would delete keyspaces that it cannot hold.
+    std::string id;            ///< SHA-256 of the state, as it was computed here.
     std::uint64_t size = 0;
     /// Of a Consul's snapshot: what of it nothing here uses, how many records of each type.
     std::map<std::string, std::uint64_t> unused;
@@ -42,7 +44,8 @@ class SnapshotUpload final : public api::BodySink,
   bool is_full() const override { return waiting_.size() >= waiting_bytes_max; }
   Task<void> drain() override;
   /// After the last bytes: the file to restore into `target`, or what is wrong with the snapshot.
-  Task<Result<Arrived>> finish(RestoreTarget target, bool is_dry_run);
+  /// `grace`: the operator's choice for the grace periods of locks.
+  Task<Result<Arrived>> finish(RestoreTarget target, std::optional<Nanos> grace, bool is_dry_run);
 
  private:
   static constexpr std::size_t waiting_bytes_max = 256 << 10;

@@ -24,7 +24,8 @@ std::string age_text(std::uint64_t seconds) { return time_in_words(reported_age(
 
 /// Backups that are off are no problem, because the operator may save snapshots in another way.
 const api::BackupReport* enabled_backups(const Facts& facts) {
-  return facts.backups && facts.backups->enabled ? &*facts.backups : nullptr;
+  return facts.backups && facts.backups->enabled && !facts.backups->is_paused ? &*facts.backups
+                                                                              : nullptr;
 }
 
 std::string what_is_at_risk(const api::BackupReport& report) {
@@ -53,6 +54,20 @@ Cases backup_overdue(const Facts& facts) {
       report->is_overdue,
       {report->last ? fmt::format("A backup is overdue: the last good snapshot is {} old.", age)
                     : fmt::format("Backups began {} ago, but no snapshot has succeeded.", age)});
+}
+
+Cases backup_test_failed(const Facts& facts) {
+  const api::BackupReport* report = enabled_backups(facts);
+  if (report == nullptr || !report->test) return {};
+  return only_if(!report->test->error.empty(), {report->test->error});
+}
+
+Cases recovery_unconfirmed(const Facts& facts) {
+  const bool has_backups = facts.backups && facts.backups->is_paused;
+  const bool has_links = facts.federation.is_paused;
+  return only_if(has_backups || has_links, {!has_links    ? "backups"
+                                            : has_backups ? "backups and links"
+                                                          : "links"});
 }
 
 Cases backup_destination_unsafe(const Facts& facts) {
@@ -102,10 +117,18 @@ constexpr Rule backup_table[] = {
      "Check whether the destination fails or is slow, or a snapshot is still under way.",
      "conclave backup status"},
     {"backup_destination_unsafe", Severity::critical, Kind::node, backup_destination_unsafe,
-     "{0} writes backups to a directory that is lost together with its data, or at its next "
-     "restart.",
-     "Choose a bucket, or a directory on another disk.",
+     "{0} writes backups to a directory that is lost together with its data or at its next "
+     "restart, or that the other servers do not share.",
+     "Choose a bucket, or a directory on another disk that all servers mount.",
      "conclave backup schedule -to DESTINATION"},
+    {"recovery_unconfirmed", Severity::critical, Kind::cluster, recovery_unconfirmed,
+     "This cluster was recovered, and its {1} are paused.",
+     "Confirm it if it replaces the cluster that it was recovered from. In a rehearsal, do not.",
+     "conclave operator confirm-recovery"},
+    {"backup_test_failed", Severity::critical, Kind::cluster, backup_test_failed,
+     "The last test of the backups failed: {1}.",
+     "A new snapshot is made and tested. If that fails too, check the storage.",
+     "conclave backup verify -all"},
     {"backup_failing", Severity::warning, Kind::cluster, backup_failing,
      "Backups are failing{1}: {2}. {3}", "Check the destination and its credentials.",
      "conclave backup status"},
@@ -119,6 +142,7 @@ constexpr Rule backup_table[] = {
 
 std::string backup_note(const api::BackupReport& report) {
   if (!report.enabled) return "Backups: off. `conclave backup schedule` turns them on.";
+  if (report.is_paused) return "Backups: paused.";
   if (!report.last) return "Backups: no snapshot yet.";
   std::string line =
       fmt::format("Backups: the last good snapshot is {} old", age_text(report.age_seconds));
@@ -147,6 +171,8 @@ std::vector<std::string> backup_notes(const Facts& facts) {
   std::vector<std::string> notes;
   if (facts.backups) notes.push_back(backup_note(*facts.backups));
   if (facts.verification) notes.push_back(verification_note(*facts.verification));
+  for (const std::string& kind : facts.state.withheld)
+    notes.push_back(fmt::format("After a restore, {} are withheld for a grace period.", kind));
   return notes;
 }
 

@@ -10,7 +10,7 @@ namespace {
 Cases datacenter_unreachable(const Facts& facts) {
   Cases cases;
   for (const api::DatacenterStatus& other : facts.federation.datacenters) {
-    if (other.is_up) continue;
+    if (other.is_up || facts.federation.is_paused) continue;
     const bool is_primary = other.name == facts.federation.primary;
     cases.push_back({other.name,
                      {other.problem, is_primary ? "move-primary -force DATACENTER` and then "
@@ -28,6 +28,19 @@ Cases datacenter_degraded(const Facts& facts) {
         {other.name, {std::to_string(other.servers_up), std::to_string(other.servers)}});
   }
   return cases;
+}
+
+Cases datacenter_conflict(const Facts& facts) {
+  Cases cases;
+  for (const api::DatacenterStatus& other : facts.federation.datacenters) {
+    if (!other.superseded_server.empty()) cases.push_back({other.name, {other.superseded_server}});
+  }
+  return cases;
+}
+
+/// Both take themselves for the primary, as after `move-primary -force` when the old one returns.
+bool are_both_primary(const api::FederationReport& report, const api::DatacenterStatus& other) {
+  return other.shares_tokens && other.primary == other.name && report.primary == report.datacenter;
 }
 
 bool has_handed_over(const api::FederationReport& report, const api::DatacenterStatus& other) {
@@ -48,7 +61,12 @@ Cases primaries_differ(const Facts& facts) {
   for (const api::DatacenterStatus& other : report.datacenters) {
     const bool are_known = other.shares_tokens && !other.primary.empty() && !report.primary.empty();
     if (!are_known || other.primary == report.primary || has_handed_over(report, other)) continue;
-    cases.push_back({other.name, {other.primary, report.primary}});
+    cases.push_back({other.name,
+                     {other.primary, report.primary,
+                      are_both_primary(report, other)
+                          ? "If one took over while the other was away, name the one that took "
+                            "over: tokens that it has deleted still work in the other."
+                          : ""}});
   }
   return cases;
 }
@@ -73,6 +91,10 @@ constexpr Rule datacenter_table[] = {
     {"datacenter_unreachable", Severity::critical, Kind::datacenter, datacenter_unreachable,
      "Datacenter {0} cannot be reached ({1}).",
      "If it is gone for good, run `conclave cluster {2} {0}`.", "conclave cluster status"},
+    {"datacenter_conflict", Severity::critical, Kind::datacenter, datacenter_conflict,
+     "Two clusters run as {0}. This one uses the successor, and refuses {1} of the other.",
+     "Stop the servers of the cluster that was replaced: their clients write to another state.",
+     "conclave cluster status"},
     {"primary_moved", Severity::critical, Kind::datacenter, primary_moved,
      "This datacenter takes {0} for the primary, but {0} follows {1}.", "",
      "conclave cluster move-primary {1}"},
@@ -85,7 +107,7 @@ constexpr Rule datacenter_table[] = {
     {"datacenter_degraded", Severity::warning, Kind::datacenter, datacenter_degraded,
      "Only {1} of the {2} servers of {0} can be reached.", "", "conclave members -wan"},
     {"primaries_differ", Severity::warning, Kind::datacenter, primaries_differ,
-     "The primary of {0} is {1}, but here it is {2}, so their tokens differ.", "",
+     "The primary of {0} is {1}, but here it is {2}, so their tokens differ.", "{3}",
      "conclave cluster move-primary DATACENTER"},
     {"mirror_behind", Severity::warning, Kind::datacenter, mirrors<false>,
      "The mirror of {0} is {1}: its data is {2} old.", "", "conclave mirror list"},

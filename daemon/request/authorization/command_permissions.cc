@@ -162,7 +162,7 @@ class CommandRules {
   Result<void> check(const SetSecurity&) { return write(Resource::acl); }
   /// A backup holds everything, so choosing its destination is as powerful as saving a snapshot.
   Result<void> check(const ChangeBackups& command) {
-    return command.made ? not_for_requesters() : write(Resource::acl);
+    return command.made || command.tested ? not_for_requesters() : write(Resource::acl);
   }
   Result<void> check(const ChangeVerification&) { return write(Resource::operator_); }
 

@@ -37,6 +37,7 @@
 #include "daemon/tables/queues.h"
 #include "daemon/tables/registry.h"
 #include "daemon/tables/requests.h"
+#include "daemon/tables/restore/aftermath.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/services.h"
 #include "daemon/tables/sessions.h"
@@ -93,6 +94,8 @@ struct RowRules {
   bool may_see(Stored<api::Federation>) const { return false; }
   bool may_see(Stored<api::BackupState>) const { return false; }
   bool may_see(Stored<api::VerificationState>) const { return false; }
+  bool may_see(Stored<GracePeriod>) const { return false; }
+  bool may_see(Stored<LastRestore>) const { return false; }
   bool may_see(Stored<api::Mirrors>) const { return false; }
   bool may_see(Stored<api::MirroredInstance>) const { return false; }
 

@@ -10,6 +10,7 @@
 #include "api/acl/built_in.h"
 #include "api/acl/rules.h"
 #include "base/core/text.h"
+#include "daemon/request/authorization/restored_objects.h"
 #include "daemon/state/acl.h"
 #include "daemon/state/commands.h"
 #include "daemon/tables/acl.h"
@@ -256,12 +257,15 @@ class AccessMerge {
 
 }  // namespace
 
-RestoredAccess restore_access(const MemoryRows& snapshot, const RestoreTarget& target) {
-  return AccessMerge(snapshot, target).run();
+RestoredAccess restore_access(const MemoryRows& snapshot, const RestoreTarget& target,
+                              bool is_consul_format) {
+  RestoredAccess access = AccessMerge(snapshot, target).run();
+  restore_protocol_access(snapshot, target.rows, is_consul_format, access.rows, access.notes);
+  note_returning_objects(access.rows, target.rows, access.notes);
+  return access;
 }
 
-std::string some_of(const std::vector<std::string>& names) {
-  constexpr std::size_t named_max = 20;
+std::string some_of(const std::vector<std::string>& names, std::size_t named_max) {
   const auto named = std::span(names).first(std::min(names.size(), named_max));
   std::string text = fmt::format("{}", fmt::join(named, ", "));
   if (named.size() == names.size()) return text;

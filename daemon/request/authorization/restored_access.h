@@ -24,7 +24,7 @@ namespace conclave::daemon {
 
 /// The cluster that the snapshot is restored into.
 struct RestoreTarget {
-  MemoryRows rows;  ///< Meta and the ACL tables.
+  MemoryRows rows;  ///< access_rows_of() its state.
   std::vector<api::RevokedNode> revoked;
   bool has_access_control = false;
   std::string operator_token;  ///< Secret.
@@ -36,10 +36,11 @@ struct RestoredAccess {
   std::vector<std::string> notes;  ///< For api::RestorePlan.
 };
 
-/// `snapshot` holds the snapshot's Meta and ACL tables.
-RestoredAccess restore_access(const MemoryRows& snapshot, const RestoreTarget& target);
+/// `snapshot` holds access_rows_of() the snapshot. restored_objects.h has the other protocols.
+RestoredAccess restore_access(const MemoryRows& snapshot, const RestoreTarget& target,
+                              bool is_consul_format = false);
 
 /// Abbreviates a list of names for the restore notes: "a, b and 7 more".
-std::string some_of(const std::vector<std::string>& names);
+std::string some_of(const std::vector<std::string>& names, std::size_t named_max = 20);
 
 }  // namespace conclave::daemon

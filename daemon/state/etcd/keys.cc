@@ -7,6 +7,7 @@
 
 #include "daemon/state/etcd/compares.h"
 #include "daemon/state/etcd/revision.h"
+#include "daemon/state/restore/grace.h"
 #include "daemon/tables/etcd/txn_plan.h"
 #include "daemon/tables/etcd/versions.h"
 
@@ -23,6 +24,7 @@ EtcdError check_writable(const Summary& summary) {
 EtcdError apply_change(Writer& writer, const EtcdTxn& txn, Outcome& outcome) {
   if (const EtcdError fault = check_writable(writer.summary()); fault != EtcdError::none)
     return fault;
+  if (is_withheld(writer.rows(), txn.request)) return EtcdError::busy;
   Checked<std::string> branches = writer.has_bounded_steps()
                                       ? plan_in_steps(writer, txn.request, outcome)
                                       : plan_txn(writer.rows(), writer.summary(), txn.request);

@@ -10,6 +10,7 @@
 #include "base/core/printable.h"
 #include "daemon/state/commands.h"
 #include "daemon/state/removal.h"
+#include "daemon/state/restore/grace.h"
 #include "daemon/tables/locks.h"
 #include "daemon/tables/row.h"
 
@@ -138,6 +139,7 @@ bool end_hold(Step& step, LockRequest lock_request, std::uint64_t number) {
 
 /// Whether all locks of the request have a free slot and no earlier waiter.
 bool can_hold(const ReadRows& rows, const LockRequest& lock_request) {
+  if (is_withheld(rows, LockKind::fair)) return false;
   return std::ranges::all_of(lock_request.locks, [&](const std::string& name) {
     const auto lock = find_lock(rows, name);
     const auto first = first_waiting(rows, name);

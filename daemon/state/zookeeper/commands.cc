@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "api/zookeeper/passwords.h"
+#include "daemon/state/restore/grace.h"
 #include "daemon/state/zookeeper/batch_outcome.h"
 #include "daemon/state/zookeeper/cost.h"
 #include "daemon/state/zookeeper/operations.h"
@@ -92,6 +93,7 @@ bool apply_write(Tree& tree, const ZkWrites& batch, const ZkWrite& write) {
 /// Whether a write that is not the first of its batch is left for the connection's next batch.
 bool must_wait(const Tree& tree, const ZkWrites& batch, const ZkWrite& write) {
   if (!tree.is_bounded()) return false;
+  if (is_withheld(tree.rows(), write)) return true;
   const std::uint64_t rows = write.closes_session
                                  ? rows_of_session_end(*find_session(tree.rows(), batch.session))
                                  : rows_of_ops(write.ops);
@@ -105,6 +107,9 @@ Outcome apply_change(Tree& tree, const ZkWrites& batch) {
       session->connection < tree.summary().restored_at || session->next_number != batch.number) {
     return {};
   }
+  // The connection repeats a batch after an error, and answers pings meanwhile.
+  if (!batch.writes.empty() && is_withheld(tree.rows(), batch.writes.front()))
+    return {.error = "ephemeral nodes wait for the grace period after a restore"};
   ++session->next_number;
   tree.step().put_record(session_key(session->id), *session);
   std::uint64_t& revision = tree.step().meta().revision;

@@ -87,6 +87,17 @@ std::uint64_t rows_of(const ZkImport& change, const ReadRows& rows) {
               : 3 * change.sessions.size() + summary.ephemerals + change.nodes.size());
 }
 
+std::uint64_t rows_of(const ZkRestore& change, const ReadRows& rows) {
+  std::uint64_t all = 0;
+  for (const PartEntry& node : change.nodes) {
+    const std::size_t bytes =
+        node.key.size() + node.content.value.size() + size_of_acl(node.content.acl);
+    all += std::ranges::max(rows_of_verb) + 2 * (bytes / bytes_per_row) +
+           extra_weight_at(rows, node.key) + extra_weight_at(rows, parent_of(node.key));
+  }
+  return all;
+}
+
 std::uint64_t rows_of(const ZkAdvertise&, const ReadRows&) { return 0; }
 std::uint64_t rows_of(const ZkSetIdentity&, const ReadRows&) { return 0; }
 

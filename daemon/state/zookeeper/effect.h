@@ -22,7 +22,7 @@ struct NodeEvent {
 
 struct Effect {
   enum class Kind : std::uint8_t {
-    removed,     ///< A container or TTL node has gone.
+    removed,     ///< Nodes have changed without a session: they ended, or were restored.
     connected,   ///< The session was opened or resumed.
     wrote,       ///< The reply to the next write of the connection.
     closed,      ///< The same, and the write has ended the session.

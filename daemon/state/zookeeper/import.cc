@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "daemon/state/restore/grace.h"
 #include "daemon/state/zookeeper/operations.h"
 
 namespace conclave::daemon::zookeeper {
@@ -14,12 +15,18 @@ constexpr std::uint64_t imported_container_grace_ms = 60'000;
 /// Their ephemeral nodes stay, until the import replaces or deletes them.
 void forget_sessions(Tree& tree) {
   std::vector<std::uint64_t> ids;
+  std::uint64_t grace_ms = 0;
   visit_sessions(tree.rows(), 0, [&](const SessionRow& session) {
     ids.push_back(session.id);
+    // An imported session that was never resumed has no client here.
+    if (session.ephemerals > 0 && !session.client.empty())
+      grace_ms = std::max(grace_ms, session.timeout_ms);
     return true;
   });
   for (const std::uint64_t id : ids) tree.step().erase(session_key(id));
   tree.summary().sessions = 0;
+  if (tree.step().meta().feature_level >= restore_rules_level)
+    begin_grace(tree.step(), LockKind::zookeeper, grace_ms);
 }
 
 void erase_at(Tree& tree, const std::string& locator) {

@@ -32,12 +32,6 @@ constexpr CreateMode create_modes[] = {{},
 
 bool has_parent(std::string_view path) { return path.contains('/') && !path.contains('\0'); }
 
-/// ZooKeeper's counters have 32 bits, and skip -1, which matches any version.
-std::int64_t next_version(std::int64_t version) {
-  const auto next = static_cast<std::int32_t>(version + 1);
-  return next == -1 ? 0 : next;
-}
-
 /// Java's "%010d".
 std::string sequence_text(std::int64_t creations) {
   const std::int64_t number = static_cast<std::int32_t>(creations);
@@ -109,6 +103,11 @@ Applied set_node_acl(Tree& tree, const Credentials& client, const NodeOp& op) {
 }
 
 }  // namespace
+
+std::int64_t next_version(std::int64_t version) {
+  const auto next = static_cast<std::int32_t>(version + 1);
+  return next == -1 ? 0 : next;
+}
 
 Applied apply_op(Tree& tree, const ZkWrites& batch, const NodeOp& op) {
   if (op.verb == NodeVerb::create) return create_node(tree, batch, op);

@@ -21,5 +21,9 @@ void end_overdue_node(Step& step, std::string_view path);
 
 /// import.cc
 Outcome apply_change(Tree& tree, const ZkImport& change);
+Outcome apply_change(Tree& tree, const ZkRestore& change);
+
+/// ZooKeeper's counters have 32 bits, and skip -1, which matches any version.
+std::int64_t next_version(std::int64_t version);
 
 }  // namespace conclave::daemon::zookeeper

@@ -1,4 +1,4 @@
-#include "cli/agent/process/security/node_security.h"
+#include "cli/offline/node_security.h"
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>

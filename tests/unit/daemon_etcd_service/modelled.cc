@@ -7,7 +7,7 @@
 #include <utility>
 #include <variant>
 
-#include "daemon/state/restore.h"
+#include "daemon/state/restore/restamping.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/key.h"
 #include "tests/simulation/sim/keyspace/checks.h"

@@ -1,6 +1,6 @@
 /// What becomes of a snapshot's rows in a restore: Restamping over the state of a Machine.
 
-#include "daemon/state/restore.h"
+#include "daemon/state/restore/restamping.h"
 
 #include <gtest/gtest.h>
 

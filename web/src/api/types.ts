@@ -344,6 +344,8 @@ export interface BackupReport {
   RestorableUntil: string;
   LagSeconds: number;
   Lagging: boolean;
+  Restorable?: { From: string; Until: string }[];
+  Test?: { Time: string; Built: boolean; Error: string } | null;
   Running: { Phase: 'writing' | 'verifying' | 'uploading' | 'pruning'; DoneBytes: number } | null;
   Error: string;
 }

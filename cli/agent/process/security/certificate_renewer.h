@@ -15,8 +15,8 @@
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "cli/agent/process/options.h"
-#include "cli/agent/process/security/node_security.h"
 #include "cli/agent/process/security/tls_part.h"
+#include "cli/offline/node_security.h"
 #include "daemon/security/security_records.h"
 
 namespace conclave::cli {

@@ -25,7 +25,7 @@
 #include "cli/agent/process/data_dir.h"
 #include "cli/agent/process/host_interfaces.h"
 #include "cli/agent/process/options.h"
-#include "cli/agent/process/security/node_security.h"
+#include "cli/offline/node_security.h"
 #include "daemon/security/certification.h"
 #include "daemon/security/enrolment.h"
 #include "daemon/security/join_token.h"

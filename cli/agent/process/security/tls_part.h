@@ -15,7 +15,7 @@
 #include "base/run/clock.h"
 #include "base/run/metrics.h"
 #include "cli/agent/config/agent_config.h"
-#include "cli/agent/process/security/node_security.h"
+#include "cli/offline/node_security.h"
 #include "daemon/problems/node_facts.h"
 
 namespace conclave::cli {

@@ -144,6 +144,9 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
   replica_.set_observer(backups_.change_log());
   backups_.configure(config.backup);
   snapshot_service_.set_seal(seal_);
+  snapshot_service_.set_identity([this] {
+    return daemon::SnapshotService::Identity(cluster_id(), log_identity_.recovery_epoch);
+  });
   snapshot_service_.set_access_control(config.acl.enabled);
   snapshots_->on_installed([this] { replica_.state_replaced(); });
   snapshots_->set_configuration_at(

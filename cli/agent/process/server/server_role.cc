@@ -247,6 +247,11 @@ void ServerRole::connect(AgentPart& agent) {
     if (dns_.is_on()) dns_directory_.publish(changes);
     changes_.release();
   });
+  server_->replica().on_changes(
+      [at = &agent](const std::shared_ptr<const daemon::ChangeSet>& changes) {
+        if (!changes->topics.empty() && changes->topics.front().kind == daemon::TopicKind::restore)
+          at->sync_after_restore();
+      });
   server_->replica().on_leadership([this, at = &agent](bool leading) {
     if (!leading) return;
     log_info("server", "New leader elected: payload={}", node_name_);

@@ -31,7 +31,21 @@
         <dt>{t('backups.running')}</dt>
         <dd>{t(`backups.phase.${report.Running.Phase}`)} · {bytes(report.Running.DoneBytes)}</dd>
       {/if}
-      {#if report.RestorableUntil}
+      {#if report.Test}
+        <dt>{t('backups.test')}</dt>
+        <dd>
+          <Ago time={report.Test.Time} /> ·
+          {report.Test.Error || t(report.Test.Built ? 'backups.built' : 'backups.compared')}
+        </dd>
+      {/if}
+      {#if report.Restorable?.length}
+        <dt>{t('backups.moments')}</dt>
+        <dd>
+          {#each report.Restorable.toReversed() as { From, Until }, index (index)}
+            <div>{moment(new Date(From))} – {moment(new Date(Until))}</div>
+          {/each}
+        </dd>
+      {:else if report.RestorableUntil}
         <dt>{t('backups.until')}</dt>
         <dd>{moment(new Date(report.RestorableUntil))}</dd>
       {/if}

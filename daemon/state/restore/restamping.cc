@@ -1,7 +1,6 @@
-#include "daemon/state/restore.h"
+#include "daemon/state/restore/restamping.h"
 
 #include <algorithm>
-#include <chrono>
 #include <map>
 #include <type_traits>
 
@@ -21,6 +20,7 @@
 #include "api/model/verification.h"
 #include "base/core/text.h"
 #include "daemon/command/command.h"
+#include "daemon/state/restore/policy.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/changes.h"
@@ -37,6 +37,7 @@
 #include "daemon/tables/key.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/locks.h"
+#include "daemon/tables/members.h"
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/once.h"
 #include "daemon/tables/prepared_queries.h"
@@ -69,8 +70,10 @@ struct Stamp {
     // Keys keep their revisions, as with `etcdutl snapshot restore --bump-revision`.
     const std::int64_t latest =
         std::max({summary.revision, summary.import_revision, basis.etcd_revision});
-    summary.revision = summary.compacted =
-        std::max(latest + std::int64_t{restore_revision_step}, static_cast<std::int64_t>(revision));
+    const auto known = static_cast<std::uint64_t>(latest);
+    const std::uint64_t next =
+        basis.rules ? counter_after(known, basis.revision_floor) : known + restore_revision_step;
+    summary.revision = summary.compacted = static_cast<std::int64_t>(std::max(next, revision));
     summary.history_start = summary.revision + 1;
     summary.alarms.clear();
   }
@@ -102,8 +105,30 @@ struct Stamp {
   }
 };
 
-/// How long a holder without a time of its own gets to learn of the restore and end its work.
-constexpr std::uint64_t revoked_grace_ms = 10'000;
+/// For a session that has ended since the snapshot and has no TTL. No client renews it, so it ends
+/// as its behavior says.
+constexpr std::string_view ended_session_ttl = "10s";
+
+std::uint64_t revision_after(std::uint64_t latest, const RestoreBasis& basis) {
+  if (basis.rules) return counter_after(latest, basis.revision_floor);
+  return latest < basis.revision_floor ? basis.revision_floor : latest + restore_revision_step;
+}
+
+bool is_replaced(LockKind kind, const RestoreRules& rules) {
+  return !rules.is_consul_format || kind == LockKind::session || kind == LockKind::fair;
+}
+
+void add_holders(const ReadRows& present, RestoreBasis& basis) {
+  basis.holdings = holdings_in(present);
+  visit_sessions(present, [&](const api::Session& session) {
+    basis.sessions.insert(session.id);
+    return true;
+  });
+  for (const LockKind kind : lock_kinds) {
+    const std::uint64_t end_ms = grace_end_ms(present, kind).value_or(0);
+    basis.grace_left[std::to_underlying(kind)] = end_ms - std::min(end_ms, basis.cluster_time_ms);
+  }
+}
 
 /// With the time that it had left at `before_ms`, from `now_ms` on. It has no owner that could take
 /// it again, and no text that would name a leader.
@@ -115,7 +140,7 @@ LockRequest revoked(LockRequest lock_request, std::uint64_t before_ms, std::uint
   for (Hold& hold : lock_request.holds) {
     const bool has_time = hold.end_ms != 0 && !hold.is_provisional;
     const std::uint64_t left_ms =
-        has_time ? std::max(hold.end_ms, before_ms + 1) - before_ms : revoked_grace_ms;
+        has_time ? std::max(hold.end_ms, before_ms + 1) - before_ms : untimed_grace_ms;
     hold = {.number = hold.number, .ttl_ms = hold.ttl_ms, .end_ms = now_ms + left_ms};
   }
   return lock_request;
@@ -123,20 +148,16 @@ LockRequest revoked(LockRequest lock_request, std::uint64_t before_ms, std::uint
 
 }  // namespace
 
-std::uint64_t revision_floor_at(Nanos unix_now) {
-  constexpr std::chrono::seconds year_2026(1'767'225'600);
-  const auto since = std::chrono::duration_cast<std::chrono::microseconds>(unix_now - year_2026);
-  // Never below what a restore gave before there was a floor.
-  return std::max(static_cast<std::uint64_t>(std::max<std::int64_t>(since.count(), 0)),
-                  2 * restore_revision_step);
-}
-
-RestoreBasis restore_basis(const ReadRows& present, std::uint64_t cluster_time_ms) {
+RestoreBasis restore_basis(const ReadRows& present, std::uint64_t cluster_time_ms,
+                           const std::optional<RestoreRules>& rules) {
   const Meta meta = read_meta(present);
   RestoreBasis basis{.revision = meta.revision,
                      .feature_level = meta.feature_level,
-                     .cluster_time_ms = std::max(cluster_time_ms, stored_cluster_time_ms(present))};
-  if (present.get(etcd::summary_key())) basis.etcd_revision = etcd::read_summary(present).revision;
+                     .cluster_time_ms = std::max(cluster_time_ms, stored_cluster_time_ms(present)),
+                     .rules = rules};
+  if (rules) add_holders(present, basis);
+  if (present.get(etcd::summary_key()) && !(rules && rules->is_consul_format))
+    basis.etcd_revision = etcd::read_summary(present).revision;
   for (const TableInfo& table : tables) {
     if (table.restore != AtRestore::present && table.table != Table::once_jobs) continue;
     present.scan_prefix(table_key(table.table), [&](std::string_view key, std::string_view row) {
@@ -153,10 +174,8 @@ RestoreBasis restore_basis(const ReadRows& present, std::uint64_t cluster_time_m
   return basis;
 }
 
-std::vector<std::pair<std::string, std::string>> revoked_locks(const RestoreBasis& basis,
-                                                               std::uint64_t now_ms,
-                                                               std::uint64_t revision) {
-  std::vector<std::pair<std::string, std::string>> rows;
+RowList revoked_locks(const RestoreBasis& basis, std::uint64_t now_ms, std::uint64_t revision) {
+  RowList rows;
   std::map<std::string, LockRow> locks;
   for (const LockRequest& held : basis.holders) {
     const LockRequest lock_request = revoked(held, basis.cluster_time_ms, now_ms);
@@ -185,10 +204,78 @@ std::string empty_etcd_summary(const RestoreBasis& basis, std::uint64_t revision
 
 Restamping::Restored Restamping::row(std::string_view key, std::string_view row) {
   auto stamped = stamp(key, row);
-  if (stamped) return stamped;
+  if (stamped) return !basis_.rules || observe(key, row) ? stamped : std::nullopt;
   return fail(ErrorCode::corrupt,
               "the snapshot's row with key 0x" + encode_hex(key) +
                   " cannot be restored by this version: " + stamped.error().message);
+}
+
+bool Restamping::observe(std::string_view key, std::string_view row) {
+  if (basis_.rules->is_consul_format && is_beyond_consul(key, row)) return false;
+  if (const auto held = lost_.find(key); held != lost_.end() && !held->second.is_of_semaphore)
+    lost_.erase(held);
+  note_lease(key, row, longest_leases_);
+  if (static_cast<Table>(key.front()) == Table::members) {
+    if (auto member = api::decode_record<api::Member>(row)) members_.push_back(std::move(*member));
+  }
+  return !released_.contains(key);
+}
+
+void Restamping::correct(KvView& entry) {
+  if (!basis_.sessions.contains(entry.session)) return;
+  std::string index_key = kv_by_session_key(entry.session, entry.key);
+  if (basis_.holdings.contains(index_key)) return;
+  entry.session = {};
+  released_.insert(std::move(index_key));
+}
+
+void Restamping::correct(api::Session& session) const {
+  const bool has_ended =
+      basis_.rules && basis_.rules->knows_holders && !basis_.sessions.contains(session.id);
+  if (has_ended && parse_duration(session.ttl).value_or(Nanos{}) == Nanos{})
+    session.ttl = ended_session_ttl;
+}
+
+GraceTimes Restamping::grace_times() const {
+  GraceTimes times = basis_.grace_left;
+  if (!basis_.rules) return times;
+  const RestoreRules& rules = *basis_.rules;
+  GraceTimes needed = {};
+  for (const auto& [key, holding] : lost_) {
+    std::uint64_t& time = needed[std::to_underlying(holding.kind)];
+    time = std::max(time, std::min(holding.lease_ms, grace_ms_max));
+  }
+  for (const LockKind kind : lock_kinds) {
+    if (!is_replaced(kind, rules)) continue;
+    const std::size_t at = std::to_underlying(kind);
+    const std::uint64_t unknown =
+        std::clamp(longest_leases_[at], unknown_grace_ms_min, unknown_grace_ms_max);
+    times[at] = rules.has_grace
+                    ? rules.grace_ms
+                    : std::max({times[at], needed[at], rules.knows_holders ? 0 : unknown});
+  }
+  return times;
+}
+
+RowList Restamping::aftermath() const {
+  RowList rows;
+  if (!basis_.rules || feature_level_ < restore_rules_level) return rows;
+  const GraceTimes times = grace_times();
+  for (const LockKind kind : lock_kinds) {
+    if (const std::uint64_t length_ms = times[std::to_underlying(kind)]; length_ms != 0)
+      rows.emplace_back(grace_key(kind),
+                        api::encode_record(GracePeriod{cluster_time_ms_ + length_ms}));
+  }
+  rows.emplace_back(last_restore_key(), api::encode_record(LastRestore{revision_, cluster_time_ms_,
+                                                                       basis_.is_successor}));
+  std::set<std::string> seen;
+  for (const api::Member& member : members_) {
+    const bool is_present = std::ranges::binary_search(basis_.present, member_key(member.name), {},
+                                                       &RowList::value_type::first);
+    if (std::string key = absent_member_key(member.name); !is_present && seen.insert(key).second)
+      rows.emplace_back(std::move(key), api::encode_record(member));
+  }
+  return rows;
 }
 
 Restamping::Restored Restamping::stamp(std::string_view key, std::string_view row) {
@@ -229,10 +316,10 @@ Restamping::Restored Restamping::stamped(std::string_view row) {
     if (std::max(value.feature_level, basis_.feature_level) > supported_feature_level) {
       return fail(ErrorCode::corrupt, "it needs a later version");
     }
-    const std::uint64_t latest = std::max(value.revision, basis_.revision);
-    revision_ =
-        latest < basis_.revision_floor ? basis_.revision_floor : latest + restore_revision_step;
+    feature_level_ = std::max(value.feature_level, basis_.feature_level);
+    revision_ = revision_after(std::max(value.revision, basis_.revision), basis_);
   }
+  if constexpr (std::is_same_v<Row, KvView> || std::is_same_v<Row, api::Session>) correct(value);
   Stamp{basis_, revision_}(value);
   if constexpr (std::is_same_v<Row, TimeRow>) cluster_time_ms_ = value.cluster_time_ms;
   changed_ = api::encode_record(value);

@@ -1,41 +1,38 @@
 #pragma once
 
 /// What becomes of a snapshot's rows when an operator puts it in the place of the state, or when a
-/// quorum is rebuilt from one survivor: the revision goes 2^40 ahead of both, and every row is
-/// stamped with it, so that no client that waits with an older index misses anything and none
-/// spins. Pure, so that every server makes the same state of the same file.
+/// cluster is recovered or rebuilt. The revision goes ahead of both states (counters.h), and every
+/// row is stamped with it, so that no client that waits with an older index misses anything and
+/// none spins. Pure, so that every server makes the same state of the same file.
 ///
-/// The column `restore` of daemon/tables/registry.h says what becomes of each table. Members and
-/// security are the present state's, because they describe this cluster. Tombstones are gone, and
-/// the index floor stands for them; changes are gone, and whoever resumes at an older revision is
-/// told of the gap.
+/// policy.h says what becomes of each table. Tombstones are gone, and the index floor stands for
+/// them; changes are gone, and a client that resumes at an older revision is told of the gap.
 ///
-/// The snapshot's locks are dropped. The present holders are still at work, so their lock requests
-/// remain, marked as revoked, until they expire.
+/// The snapshot's fair locks are dropped. The present holders are still at work, so their lock
+/// requests remain, marked as revoked, until they expire. grace.h covers all other holders.
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include "base/core/duration.h"
+#include "api/model/kv.h"
+#include "api/model/member.h"
 #include "base/core/result.h"
+#include "daemon/state/restore/counters.h"
+#include "daemon/state/restore/grace.h"
 #include "daemon/store/rows.h"
+#include "daemon/tables/kv.h"
 #include "daemon/tables/locks.h"
 #include "daemon/tables/meta.h"
 
 namespace conclave::daemon {
 
-/// How far the revision goes ahead. After thousands of restores it is still exact in JSON's
-/// doubles.
-inline constexpr std::uint64_t restore_revision_step = 1ull << 40;
-
-/// The value for Restore::revision_floor. Two clusters that are restored from one backup know
-/// nothing of each other, so only the clock can give the later one the higher fences. It rises by a
-/// million a second, faster than any cluster writes, and is exact in JSON's doubles until 2300.
-std::uint64_t revision_floor_at(Nanos unix_now);
+/// Keys and rows.
+using RowList = std::vector<std::pair<std::string, std::string>>;
 
 /// What is kept of the state that is replaced.
 struct RestoreBasis {
@@ -45,17 +42,23 @@ struct RestoreBasis {
   std::uint64_t cluster_time_ms = 0;
   /// Of the tables that stay: key and row, in ascending order of keys.
   /// Such a row also takes the place of the snapshot's row with the same key.
-  std::vector<std::pair<std::string, std::string>> present;
+  RowList present;
   std::vector<LockRequest> holders;
   std::int64_t etcd_revision = 0;  ///< 0 = the etcd keyspace was never used.
+
+  /// Without them, the members below are empty: the log may have restores of earlier releases.
+  std::optional<RestoreRules> rules;
+  Holdings holdings;
+  std::set<std::string, std::less<>> sessions;  ///< Their ids.
+  GraceTimes grace_left = {};                   ///< Of an earlier restore.
+  bool is_successor = false;
 };
 /// `cluster_time_ms`: of the entry that restores.
-RestoreBasis restore_basis(const ReadRows& present, std::uint64_t cluster_time_ms);
+RestoreBasis restore_basis(const ReadRows& present, std::uint64_t cluster_time_ms,
+                           const std::optional<RestoreRules>& rules = {});
 
 /// The rows of the tables of locks, in any order. `now_ms`: the restored state's cluster time.
-std::vector<std::pair<std::string, std::string>> revoked_locks(const RestoreBasis& basis,
-                                                               std::uint64_t now_ms,
-                                                               std::uint64_t revision);
+RowList revoked_locks(const RestoreBasis& basis, std::uint64_t now_ms, std::uint64_t revision);
 
 /// The summary of the etcd keyspace if the snapshot has none, so that its revision does not go
 /// back.
@@ -64,7 +67,7 @@ std::string empty_etcd_summary(const RestoreBasis& basis, std::uint64_t revision
 /// Takes a snapshot's rows in ascending order of their keys, the first of which is Meta.
 class Restamping {
  public:
-  explicit Restamping(const RestoreBasis& basis) : basis_(basis) {}
+  explicit Restamping(const RestoreBasis& basis) : basis_(basis), lost_(basis.holdings) {}
 
   /// The row as the restored state has it, valid until the next call; nullopt: it has none. Error
   /// `corrupt`: this version cannot read it; then nothing may be put in place.
@@ -76,8 +79,18 @@ class Restamping {
   std::uint64_t cluster_time_ms() const { return cluster_time_ms_; }
   bool saw_meta() const { return revision_ != 0; }
 
+  // These two are known once all rows before Table::grace_periods were seen.
+  GraceTimes grace_times() const;
+  /// The rows of daemon/tables/restore/aftermath.h, in any order.
+  RowList aftermath() const;
+
  private:
   Restored stamp(std::string_view key, std::string_view row);
+  /// Learns of holders and members from the row. False: the restored state does not have it.
+  bool observe(std::string_view key, std::string_view row);
+  /// Keeps a lock that was released since the snapshot from coming back.
+  void correct(KvView& entry);
+  void correct(api::Session& session) const;
   // One for each word in the column `restore` of daemon/tables/registry.h.
   template <class Row>
   Restored stamped(std::string_view row);
@@ -85,14 +98,19 @@ class Restamping {
   Restored kept(std::string_view row);
   template <class Row>
   Restored dropped(std::string_view row);
-  /// Whoever merges puts in the rows of RestoreBasis.
+  /// The caller puts in the rows of RestoreBasis.
   template <class Row>
   Restored present(std::string_view row);
 
   const RestoreBasis& basis_;
   std::uint64_t revision_ = 0;
   std::uint64_t cluster_time_ms_ = basis_.cluster_time_ms;
+  std::uint64_t feature_level_ = 0;
   std::string changed_;
+  Holdings lost_;  ///< The present ones that the snapshot has not shown so far.
+  std::set<std::string, std::less<>> released_;  ///< Keys of rows of kv_by_session.
+  GraceTimes longest_leases_ = {};
+  std::vector<api::Member> members_;
 };
 
 }  // namespace conclave::daemon

@@ -1,4 +1,4 @@
-#include "cli/agent/process/security/node_security.h"
+#include "cli/offline/node_security.h"
 
 #include <cstdint>
 #include <string_view>

@@ -1,0 +1,34 @@
+#pragma once
+
+/// Builds a state from the backups that a command's flags name. Blocking.
+
+#include <functional>
+#include <string>
+
+#include "cli/offline/backup_source.h"
+#include "daemon/backup/replay.h"
+
+namespace conclave::cli {
+
+inline const FlagSpec private_key_flag{"private-key", false,
+                                       "PEM file that decrypts; may be repeated"};
+inline const FlagSpec moment_flag{
+    "to", false, "a time in RFC 3339, or one before now such as -10m [the latest]"};
+
+/// For temporary files.
+std::string work_directory(const Terminal& terminal);
+
+/// Runs `work` with a progress line, and then prints the damage that it met. Returns whether there
+/// was any.
+Result<bool> read_backups(Terminal& terminal, ClusterBackups& backups,
+                          const std::function<Result<void>(daemon::backup::Reading&)>& work);
+
+/// "the state of TIME of cluster ID", and a line on how it was built.
+std::string describe(const ClusterBackups& backups, const daemon::backup::BuiltState& state);
+
+/// The state of the moment -to. Prints which one that is.
+Result<daemon::backup::BuiltState> build_moment(const Invocation& call, ClusterBackups& backups);
+/// Fails if -to is given and is no time.
+Result<void> check_moment(const ParsedFlags& flags);
+
+}  // namespace conclave::cli

@@ -1,0 +1,59 @@
+#include "cli/offline/part/difference.h"
+
+#include <ranges>
+#include <set>
+#include <utility>
+
+#include "api/zookeeper/path.h"
+
+namespace conclave::cli {
+namespace {
+
+/// Children come before their parents.
+void add_deletions(const PartIndex& wanted, const PartIndex& present, const DifferenceRules& rules,
+                   PartDifference& difference) {
+  std::set<std::string_view> has_staying_child;
+  for (const auto& [key, entry] : std::views::reverse(present)) {
+    const bool is_surplus = !wanted.contains(key) && rules.is_chosen(key);
+    difference.held += is_surplus && entry.is_held ? 1 : 0;
+    if (is_surplus && !entry.is_held && !has_staying_child.contains(key)) {
+      difference.writes.push_back({.key = key, .version = entry.version, .is_deleted = true});
+    } else if (rules.is_tree) {
+      has_staying_child.insert(api::zookeeper::parent_of(key));
+    }
+  }
+}
+
+}  // namespace
+
+PartDifference difference_of(PartIndex wanted, const PartIndex& present,
+                             const DifferenceRules& rules) {
+  PartDifference difference;
+  for (auto& [key, entry] : wanted) {
+    if (!rules.is_chosen(key)) continue;
+    const auto found = present.find(key);
+    const daemon::PartEntry* now = found == present.end() ? nullptr : &found->second;
+    if (entry.is_held || (now != nullptr && now->is_held)) {
+      ++difference.held;
+    } else if (now != nullptr && now->digest == daemon::digest_of(entry.content)) {
+      ++difference.equal;
+    } else if (now == nullptr || !rules.only_missing) {
+      entry.key = key;
+      entry.version = now == nullptr ? 0 : now->version;
+      difference.writes.push_back(std::move(entry));
+    }
+  }
+  // Last, so that a run that breaks off has lost nothing that it had no replacement for.
+  if (!rules.only_missing) add_deletions(wanted, present, rules, difference);
+  return difference;
+}
+
+std::string moved_key(const std::string& key, const daemon::StatePart& from,
+                      const std::string& to) {
+  if (from.keyspace != api::KeyspaceId::zookeeper) return to + key.substr(from.prefix.size());
+  if (key == from.prefix) return to;
+  return api::zookeeper::child_path(to,
+                                    key.substr(from.prefix == "/" ? 1 : from.prefix.size() + 1));
+}
+
+}  // namespace conclave::cli

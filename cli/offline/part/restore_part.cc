@@ -1,0 +1,195 @@
+#include "cli/offline/part/restore_part.h"
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include <algorithm>
+#include <memory>
+#include <span>
+#include <utility>
+
+#include "api/model/record.h"
+#include "api/zookeeper/path.h"
+#include "base/core/printable.h"
+#include "cli/commands/cluster/snapshot_restore.h"
+#include "cli/commands/progress.h"
+#include "cli/offline/backup_state.h"
+#include "cli/offline/part/snapshot_part.h"
+
+namespace conclave::cli {
+namespace {
+
+using daemon::PartEntry;
+using daemon::StatePart;
+
+/// A dry run lists all.
+constexpr std::size_t differences_shown_max = 20;
+
+std::string part_url(const StatePart& part) {
+  return std::string(daemon::part_path).append(api::keyspace_name(part.keyspace));
+}
+
+StatePart target_of(const ParsedFlags& flags, const StatePart& part) {
+  return {part.keyspace, flags.value("as").value_or(part.prefix)};
+}
+
+Result<PartIndex> read_cluster_part(const Invocation& call, const StatePart& part) {
+  const Progress progress(call.err, "Comparing");
+  PartIndex index;
+  for (std::string after;;) {
+    const auto body =
+        call.client().expect_ok("GET", part_url(part), {{"prefix", part.prefix}, {"after", after}});
+    if (!body && body.error().code == ErrorCode::not_found)
+      return refuse("restoring a part needs servers and agents of release 0.4.0 or later");
+    if (!body) return std::unexpected(body.error());
+    CONCLAVE_TRY_ASSIGN(auto page, api::decode_record<daemon::PartEntries>(*body));
+    if (page.entries.empty()) return index;
+    after = page.entries.back().key;
+    for (PartEntry& entry : page.entries) {
+      std::string key = entry.key;
+      index.emplace(std::move(key), std::move(entry));
+    }
+  }
+}
+
+/// ZooKeeper has no node without a parent, and one that is made up would have to be open to all.
+Result<void> check_parent(const Invocation& call, const StatePart& target) {
+  const std::string parent(api::zookeeper::parent_of(target.prefix));
+  if (target.keyspace != api::KeyspaceId::zookeeper || parent == "/") return {};
+  CONCLAVE_TRY_ASSIGN(const auto body,
+                      call.client().expect_ok("GET", part_url(target), {{"prefix", parent}}));
+  if (!body.empty()) return {};
+  return refuse(
+      fmt::format("the cluster has no node {}: create it, or restore that subtree", parent));
+}
+
+Result<DifferenceRules> rules_of(const ParsedFlags& flags, const StatePart& part) {
+  DifferenceRules rules{.is_tree = part.keyspace == api::KeyspaceId::zookeeper,
+                        .only_missing = flags.is_on("missing")};
+  if (!flags.value("match")) return rules;
+  const auto pattern = std::make_shared<const RE2>(flags.text("match"), RE2::Quiet);
+  if (!pattern->ok()) return refuse("-match is not a regular expression: " + pattern->error());
+  rules.is_chosen = [pattern, target = target_of(flags, part),
+                     from = part.prefix](const std::string& key) {
+    return RE2::PartialMatch(moved_key(key, target, from), *pattern);
+  };
+  return rules;
+}
+
+char sign_of(const PartEntry& write) {
+  return write.is_deleted ? '-' : write.version == 0 ? '+' : '~';
+}
+
+void print_difference(std::ostream& out, const PartDifference& difference, bool shows_all) {
+  const std::span writes(difference.writes);
+  const auto shown =
+      writes.first(shows_all ? writes.size() : std::min(writes.size(), differences_shown_max));
+  for (const PartEntry& write : shown) out << sign_of(write) << " " << printable(write.key) << "\n";
+  if (shown.size() < writes.size())
+    out << fmt::format("and {} more, which -dry-run lists\n", writes.size() - shown.size());
+  const auto count = [&](char sign) { return std::ranges::count(writes, sign, sign_of); };
+  out << fmt::format("To create: {}, to change: {}, to delete: {}, equal: {}\n", count('+'),
+                     count('~'), count('-'), difference.equal);
+  if (difference.held > 0) {
+    out << fmt::format(
+        "Left alone, because they belong to a session, a lease, a lock or the system: {}\n",
+        difference.held);
+  }
+}
+
+std::uint64_t bytes_of(const PartEntry& write) {
+  std::uint64_t bytes = write.key.size() + write.content.value.size();
+  for (const api::zookeeper::Acl& entry : write.content.acl) bytes += entry.id.size();
+  return bytes;
+}
+
+Result<void> write_difference(const Invocation& call, const StatePart& target,
+                              std::vector<PartEntry> writes) {
+  Progress progress(call.err, "Writing");
+  std::uint64_t total = 0;
+  for (const PartEntry& write : writes) total += bytes_of(write);
+  progress.set_total(total);
+  for (std::size_t done = 0; done < writes.size();) {
+    daemon::PartEntries batch;
+    std::uint64_t bytes = 0;
+    for (std::size_t next = done;
+         next < writes.size() && batch.entries.size() < daemon::part_writes_max; ++next) {
+      if (next > done && bytes + bytes_of(writes[next]) > daemon::part_write_bytes) break;
+      bytes += bytes_of(writes[next]);
+      batch.entries.push_back(std::move(writes[next]));
+    }
+    const auto written =
+        call.client().expect_ok("PUT", part_url(target), {}, api::encode_record(batch));
+    if (!written) {
+      return refuse(fmt::format(
+          "{}. {} of {} keys were written, up to before {}. Run the command again to go on",
+          written.error().message, done, writes.size(), batch.entries.front().key));
+    }
+    done += batch.entries.size();
+    progress.add(bytes);
+  }
+  return {};
+}
+
+}  // namespace
+
+std::vector<FlagSpec> with_restore_flags(std::vector<FlagSpec> own) {
+  own.insert(
+      own.end(),
+      {{"dry-run", true, "only show what a restore would do"},
+       {"yes", true, "do not ask for confirmation on a terminal"},
+       {"grace", false, "how long no lock is granted [until former holders must have stopped]"},
+       {"keyspace", false, "restore only a part of this one: kv, etcd or zookeeper"},
+       {"prefix", false,
+        "the part: a prefix of keys, or the path of a znode [all of the keyspace]"},
+       {"match", false, "of those, only the keys that match this regular expression"},
+       {"as", false, "put the part below this prefix or path instead"},
+       {"missing", true, "only create keys that are missing; change and delete none"}});
+  return own;
+}
+
+Result<std::optional<StatePart>> chosen_part(const ParsedFlags& flags) {
+  if (!flags.value("keyspace")) {
+    for (const char* name : {"prefix", "match", "as", "missing"}) {
+      if (flags.value(name))
+        return refuse(fmt::format("-{} needs -keyspace: kv, etcd or zookeeper", name));
+    }
+    return std::nullopt;
+  }
+  if (flags.value("grace"))
+    return refuse("restoring a part touches no lock, so it takes no -grace");
+  CONCLAVE_TRY_ASSIGN(const auto keyspace, daemon::parse_keyspace(flags.text("keyspace")));
+  const StatePart part{
+      keyspace, flags.value("prefix").value_or(keyspace == api::KeyspaceId::zookeeper ? "/" : "")};
+  CONCLAVE_TRY(daemon::check_part(part));
+  CONCLAVE_TRY(daemon::check_part(target_of(flags, part)));
+  CONCLAVE_TRY(rules_of(flags, part));
+  return part;
+}
+
+Result<int> restore_part(const Invocation& call, const StatePart& part, Descriptor state) {
+  const StatePart target = target_of(call.flags, part);
+  CONCLAVE_TRY_ASSIGN(const DifferenceRules rules, rules_of(call.flags, part));
+  CONCLAVE_TRY_ASSIGN(PartIndex wanted, read_snapshot_part(std::move(state), part, target.prefix,
+                                                           work_directory(call.terminal)));
+  // A mistyped prefix, or a file of Consul, must not empty the part.
+  if (std::ranges::none_of(wanted, [&](const auto& one) { return rules.is_chosen(one.first); }))
+    return refuse("the snapshot has nothing in that part, so nothing was changed");
+  CONCLAVE_TRY_ASSIGN(const PartIndex present, read_cluster_part(call, target));
+  if (present.empty()) CONCLAVE_TRY(check_parent(call, target));
+  PartDifference difference = difference_of(std::move(wanted), present, rules);
+  const bool is_dry_run = call.flags.is_on("dry-run");
+  print_difference(call.out, difference, is_dry_run);
+  const std::size_t count = difference.writes.size();
+  if (is_dry_run || count == 0) {
+    call.out << "Nothing was changed.\n";
+    return exit_ok;
+  }
+  if (must_ask(call) && !has_typed(call.terminal, "restore"))
+    return complain(call.terminal, "Nothing was changed.");
+  CONCLAVE_TRY(write_difference(call, target, std::move(difference.writes)));
+  call.out << fmt::format("Restored the part, with {} writes\n", count);
+  return exit_ok;
+}
+
+}  // namespace conclave::cli

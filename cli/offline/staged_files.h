@@ -1,0 +1,39 @@
+#pragma once
+
+/// The state and the log of a single-server cluster, built beside a data directory's own and then
+/// moved into their place. Blocking; no server may run there.
+
+#include <memory>
+#include <string>
+
+#include "base/run/file.h"
+#include "cli/commands/progress.h"
+#include "daemon/snapshot/row_source.h"
+#include "daemon/state/restore/restamping.h"
+#include "raft/wal/writer.h"
+
+namespace conclave::cli {
+
+/// Takes the directory's lock. New files belong to its owner from now on.
+Result<Descriptor> lock_data_dir(const std::string& data_dir);
+
+std::string staging_path(const std::string& data_dir);
+/// Empties that directory.
+Result<void> begin_staging(const std::string& data_dir);
+
+struct StagedLog {
+  raft::LogIdentity identity;
+  raft::LogBase base;
+  raft::HardState hard_state;
+};
+/// Restores `rows` at the log's base, writes the empty log, and marks both as complete.
+Result<void> stage_files(const std::string& data_dir, std::unique_ptr<daemon::RowSource> rows,
+                         daemon::RestoreBasis basis, const StagedLog& log, Progress& progress);
+
+/// True between stage_files() and the end of put_staged_in_place(): no server may start.
+bool rebuild_was_interrupted(const std::string& data_dir);
+
+/// Returns where the former files are; "" = there were none. After a crash, call it again.
+Result<std::string> put_staged_in_place(const std::string& data_dir);
+
+}  // namespace conclave::cli

@@ -1,0 +1,198 @@
+#include "cli/offline/succession.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "api/model/record.h"
+#include "base/core/uuid.h"
+#include "base/run/clock.h"
+#include "base/run/random.h"
+#include "daemon/command/feature_level.h"
+#include "daemon/federation/directory.h"
+#include "daemon/security/certification.h"
+#include "daemon/store/memory_rows.h"
+#include "daemon/tables/federation.h"
+#include "daemon/tables/members.h"
+#include "daemon/tables/single_rows.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr Nanos offline_grace_max = std::chrono::hours(24);
+
+/// The rows that describe the cluster, while they are edited.
+class ClusterRows {
+ public:
+  ClusterRows(const Succession& succession, Seal& seal, const daemon::RowList& rows)
+      : succession_(succession), seal_(seal) {
+    for (const auto& [key, row] : rows) rows_.put(key, row);
+    datacenter_ = datacenter_in(rows_);
+  }
+
+  Result<void> settle() {
+    CONCLAVE_TRY(settle_ca());
+    settle_links();
+    settle_backups();
+    if (is_copy()) forget_members();
+    return {};
+  }
+
+  daemon::RowList rows() const {
+    daemon::RowList list;
+    rows_.scan({}, [&](std::string_view key, std::string_view row) {
+      list.emplace_back(key, row);
+      return true;
+    });
+    return list;
+  }
+
+  std::vector<std::string> notes;
+  bool has_paused = false;
+
+ private:
+  bool is_copy() const { return succession_.lineage == Lineage::copy; }
+
+  Result<void> settle_ca() {
+    auto security = daemon::read_security(rows_);
+    if (!security || security->ca_bundle.empty()) return {};
+    const bool has_key = seal_.reveal(security->sealed_key.data).has_value();
+    // A recovered server gets a missing seal key from the first server that has it.
+    if (succession_.lineage == Lineage::unconfirmed || (has_key && !is_copy())) return {};
+    api::ClusterSecurity fresh{.step = security->step,
+                               .certificate_ttl = security->certificate_ttl,
+                               .create_index = security->create_index,
+                               .modify_index = security->modify_index + 1};
+    CONCLAVE_TRY(seal_.replace_key());
+    CONCLAVE_TRY(daemon::add_ca(fresh, seal_, datacenter_, succession_.now));
+    rows_.put(daemon::security_key(), api::encode_record(fresh));
+    notes.emplace_back(
+        is_copy()
+            ? "The copy has a new CA. The tokens of the original are valid in it."
+            : "The CA's key is missing, so the cluster has a new CA. Start each agent with a join "
+              "token, and give security/authorities.pem to HTTPS clients.");
+    return {};
+  }
+
+  void settle_links() {
+    api::Federation federation = daemon::read_federation(rows_);
+    api::Datacenter* own = daemon::find_datacenter(federation, datacenter_);
+    const bool is_linked =
+        std::ranges::any_of(federation.datacenters, [&](const api::Datacenter& one) {
+          return one.name != datacenter_ && !daemon::is_gone(one);
+        });
+    if (is_copy()) return rows_.erase(daemon::federation_key());
+    if (own == nullptr || !is_linked) return;
+    federation.is_paused = succession_.lineage == Lineage::unconfirmed;
+    has_paused |= federation.is_paused;
+    if (!federation.is_paused) daemon::begin_succession(*own, succession_.now);
+    for (const api::LinkKey& key : federation.keys) {
+      if (key.datacenter.empty() || seal_.reveal(key.sealed.data)) continue;
+      notes.push_back("The key of the link to " + key.datacenter +
+                      " is missing: link it again with a new link token.");
+    }
+    rows_.put(daemon::federation_key(), api::encode_record(federation));
+  }
+
+  void settle_backups() {
+    api::BackupState state = daemon::read_backup_state(rows_);
+    if (is_copy()) return rows_.erase(daemon::backup_key());
+    if (!state.is_on()) return;
+    state.is_paused = succession_.lineage == Lineage::unconfirmed;
+    has_paused |= state.is_paused;
+    ++state.requests;
+    rows_.put(daemon::backup_key(), api::encode_record(state));
+  }
+
+  /// So that the copy calls no node of the original.
+  void forget_members() {
+    std::vector<std::string> names;
+    daemon::visit_members(rows_, [&](const api::Member& member) {
+      names.push_back(member.name);
+      return true;
+    });
+    for (const std::string& name : names) rows_.erase(daemon::member_key(name));
+  }
+
+  const Succession& succession_;
+  Seal& seal_;
+  daemon::MemoryRows rows_;
+  std::string datacenter_;
+};
+
+}  // namespace
+
+std::vector<FlagSpec> with_succession_flags(std::vector<FlagSpec> own) {
+  own.insert(
+      own.end(),
+      {{"successor", true, "the cluster replaces the original, with its backups and links"},
+       {"copy", true, "the cluster gets a new ID and CA, and has no backups or links"},
+       {"grace", false, "how long no lock is granted [until former holders must have stopped]"}});
+  return own;
+}
+
+Result<Succession> read_succession(const ParsedFlags& flags) {
+  if (flags.is_on("successor") && flags.is_on("copy"))
+    return refuse("give -successor or -copy, not both");
+  Succession succession{.now = system_clock().wall_now()};
+  if (flags.is_on("successor")) succession.lineage = Lineage::successor;
+  if (flags.is_on("copy")) succession.lineage = Lineage::copy;
+  if (const auto text = flags.value("grace")) {
+    const auto grace = parse_duration(*text);
+    if (!grace || *grace < Nanos{} || *grace > offline_grace_max)
+      return refuse("-grace must be a duration from 0s to 24h");
+    succession.grace = *grace;
+  }
+  return succession;
+}
+
+daemon::RestoreBasis basis_of(const daemon::ReadRows& source, const Succession& succession,
+                              bool knows_holders) {
+  const auto grace = succession.grace.value_or(Nanos{}) / std::chrono::milliseconds(1);
+  // The holders of the original's locks work on the original.
+  const daemon::RestoreRules rules{
+      .knows_holders = knows_holders,
+      .has_grace = succession.grace || succession.lineage == Lineage::copy,
+      .grace_ms = static_cast<std::uint64_t>(grace)};
+  daemon::RestoreBasis basis = daemon::restore_basis(source, 0, rules);
+  basis.revision_floor = daemon::revision_floor_at(succession.now);
+  basis.is_successor = succession.lineage == Lineage::successor;
+  return basis;
+}
+
+Result<std::vector<std::string>> settle_lineage(const Succession& succession, Seal& seal,
+                                                daemon::RestoreBasis& basis) {
+  ClusterRows cluster(succession, seal, basis.present);
+  CONCLAVE_TRY(cluster.settle());
+  basis.present = cluster.rows();
+  if (cluster.has_paused) {
+    cluster.notes.emplace_back(
+        "Backups and links are paused, because the original may still run. If this cluster "
+        "replaces "
+        "it, run `conclave operator confirm-recovery` after the start.");
+  }
+  const bool needs_rules = cluster.has_paused || succession.lineage != Lineage::unconfirmed;
+  if (needs_rules && basis.feature_level < daemon::restore_rules_level) {
+    basis.feature_level = daemon::restore_rules_level;
+    cluster.notes.emplace_back("The feature level is raised: all servers must run this release.");
+  }
+  return std::move(cluster.notes);
+}
+
+std::string datacenter_in(const daemon::ReadRows& source) {
+  std::string datacenter = "dc1";
+  daemon::visit_members(source, [&](const api::Member& member) {
+    const auto tag = member.tags.find("dc");
+    if (tag != member.tags.end()) datacenter = tag->second;
+    return tag == member.tags.end();
+  });
+  return datacenter;
+}
+
+raft::LogIdentity identity_after(raft::LogIdentity source, Lineage lineage,
+                                 raft::Incarnation incarnation) {
+  if (lineage == Lineage::copy) return {*parse_uuid(random_uuid()), incarnation, 0};
+  return {source.cluster_id, incarnation, source.recovery_epoch + 1};
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,51 @@
+#pragma once
+
+/// What a recovered or rebuilt cluster is to the one that its state came from. A *successor* takes
+/// its place: it has its ID, its CA, its links and its backups. A *copy* has none of them, so it
+/// can do no harm beside the original.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/model/backup.h"
+#include "base/run/seal.h"
+#include "cli/commands/flags.h"
+#include "daemon/state/restore/restamping.h"
+#include "raft/wal/writer.h"
+
+namespace conclave::cli {
+
+enum class Lineage : std::uint8_t {
+  unconfirmed,  ///< A successor whose backups and links wait until an operator confirms it.
+  successor,
+  copy,
+};
+
+struct Succession {
+  Lineage lineage = {};
+  std::optional<Nanos> grace = {};
+  Nanos now{};  ///< Unix time.
+};
+
+/// `own`, followed by -successor, -copy and -grace.
+std::vector<FlagSpec> with_succession_flags(std::vector<FlagSpec> own);
+Result<Succession> read_succession(const ParsedFlags& flags);
+
+/// `source`: the state, or at least its Meta, its time and the tables that a restore keeps.
+daemon::RestoreBasis basis_of(const daemon::ReadRows& source, const Succession& succession,
+                              bool knows_holders);
+
+/// Edits the rows that describe the cluster. If `seal` cannot open the CA's key, the cluster gets a
+/// new CA, as a copy does. Returns what the operator must know, one sentence each.
+Result<std::vector<std::string>> settle_lineage(const Succession& succession, Seal& seal,
+                                                daemon::RestoreBasis& basis);
+
+/// That of the source's servers; "dc1" if it has none.
+std::string datacenter_in(const daemon::ReadRows& source);
+
+raft::LogIdentity identity_after(raft::LogIdentity source, Lineage lineage,
+                                 raft::Incarnation incarnation);
+
+}  // namespace conclave::cli

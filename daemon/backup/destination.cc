@@ -1,0 +1,91 @@
+#include "daemon/backup/destination.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "api/model/record.h"
+#include "base/core/humanize.h"
+#include "base/run/blocking/detached_call.h"
+#include "base/run/run_together.h"
+#include "daemon/backup/guarded_store.h"
+
+namespace conclave::daemon::backup {
+namespace {
+
+constexpr Nanos trial_max = std::chrono::seconds(5);
+
+/// Returns why it failed, or "".
+Task<Result<std::string>> try_here(const Parts* parts, std::string body) {
+  CONCLAVE_CO_TRY_ASSIGN(const auto schedule, api::decode_record<api::BackupSchedule>(body));
+  const auto cancelled = std::make_shared<std::atomic<bool>>(false);
+  const auto repository = open_repository(schedule, parts->seal, parts->cluster_id(), cancelled);
+  if (!repository) co_return repository.error().message;
+  std::function<Result<void>()> work = [to = *repository, name = "trial-" + parts->node_id] {
+    return to->try_out(name);
+  };
+  const DetachedCall call{"the trial of " + schedule.destination, trial_max};
+  const Result<void> done = co_await run_detached<void>(&parts->main, call, std::move(work));
+  *cancelled = true;
+  co_return done ? "" : done.error().message;
+}
+
+}  // namespace
+
+Result<std::shared_ptr<Repository>> open_repository(
+    const api::BackupSchedule& schedule, const Seal& seal, const std::string& cluster_id,
+    std::shared_ptr<const std::atomic<bool>> cancelled) {
+  api::StoreAccess access{.destination = schedule.destination, .cancelled = std::move(cancelled)};
+  if (!schedule.access_key_id.empty()) {
+    auto secret = seal.reveal_text(schedule.secret_access_key);
+    if (!secret) return fail(ErrorCode::failed, "this server cannot decrypt the secret access key");
+    access.credentials = {schedule.access_key_id, std::move(*secret), {}};
+  }
+  CONCLAVE_TRY_ASSIGN(auto store, open_guarded_store(std::move(access)));
+  return std::make_shared<Repository>(std::move(store), cluster_id,
+                                      Keys{.public_key = schedule.public_key});
+}
+
+bool has_other_access(const api::BackupSchedule& one, const api::BackupSchedule& other) {
+  return std::tie(one.destination, one.access_key_id, one.secret_access_key) !=
+         std::tie(other.destination, other.access_key_id, other.secret_access_key);
+}
+
+void serve_destination_trials(const Parts* parts) {
+  parts->handlers.add(
+      api::RpcMethod::try_destination,
+      [parts](const api::RpcPeer&, std::string body) { return try_here(parts, std::move(body)); });
+}
+
+Task<Trial> try_on_all_servers(const Parts* parts, api::BackupSchedule schedule) {
+  const std::vector<raft::Server> servers = parts->raft.configuration().servers;
+  const std::string body = api::encode_record(schedule);
+  std::vector<Task<Result<std::string>>> calls;
+  calls.reserve(servers.size());
+  for (const raft::Server& server : servers) {
+    calls.push_back(server.id.value == parts->node_id
+                        ? try_here(parts, body)
+                        : parts->rpc.call(server.address, api::RpcMethod::try_destination, body,
+                                          trial_max + std::chrono::seconds(1)));
+  }
+  const auto answers = co_await run_together(&parts->main, "destination trial", std::move(calls));
+  std::vector<std::string> failed;
+  std::vector<std::string> silent;
+  std::string reason;
+  for (std::size_t i = 0; i < servers.size(); ++i) {
+    if (answers[i] && answers[i]->empty()) continue;
+    (answers[i] ? failed : silent).push_back(servers[i].address);
+    if (answers[i] && reason.empty()) reason = *answers[i];
+  }
+  Trial trial;
+  if (!failed.empty())
+    trial.failures =
+        fmt::format("the destination does not work from {}: {}", in_words(failed), reason);
+  if (!silent.empty()) trial.untried = "the destination was not tried from " + in_words(silent);
+  co_return trial;
+}
+
+}  // namespace conclave::daemon::backup

@@ -1,0 +1,124 @@
+#include "daemon/http/operator/restore_report.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "api/zookeeper/path.h"
+#include "daemon/consul_snapshot/access_records.h"
+#include "daemon/request/authorization/restored_access.h"
+#include "daemon/tables/acl.h"
+#include "daemon/tables/etcd/keyspace.h"
+#include "daemon/tables/key.h"
+#include "daemon/tables/zookeeper/clients.h"
+#include "daemon/tables/zookeeper/nodes.h"
+
+namespace conclave::daemon {
+namespace {
+
+using CountedTable = std::pair<Table, std::string_view>;
+constexpr CountedTable key_tables[] = {
+    {Table::kv, "keys"}, {Table::etcd_keys, "etcd keys"}, {Table::znodes, "ZooKeeper nodes"}};
+
+std::uint64_t own_znodes_in(const ReadRows& rows) {
+  const std::uint64_t nodes = zookeeper::read_summary(rows).nodes;
+  return nodes - std::min<std::uint64_t>(nodes, std::size(zookeeper::system_paths));
+}
+
+}  // namespace
+
+void LostKeys::see(std::string_view key) {
+  const auto table = static_cast<Table>(key.front());
+  if (std::ranges::count(key_tables, table, &CountedTable::first) == 0) return;
+  // A scan, because a snapshot keeps every large row that get() has returned.
+  present_.scan(key, [&](std::string_view found, std::string_view) {
+    shared_[table] += found == key ? 1u : 0u;
+    return false;
+  });
+}
+
+std::string LostKeys::note(bool is_consul_format) const {
+  std::vector<std::string> losses;
+  for (const auto& [table, what] : key_tables) {
+    if (is_consul_format && table != Table::kv) continue;
+    std::uint64_t count = 0;
+    present_.scan_prefix(table_key(table), [&](std::string_view, std::string_view) {
+      ++count;
+      return true;
+    });
+    const std::uint64_t stays = shared_.contains(table) ? shared_.at(table) : 0;
+    // The system nodes are created again.
+    const std::uint64_t lost =
+        table == Table::znodes && stays == 0 ? own_znodes_in(present_) : count - stays;
+    if (lost > 0) losses.push_back(fmt::format("{} ({})", what, lost));
+  }
+  if (losses.empty()) return {};
+  return fmt::format("Deleted, because the snapshot lacks them: {}.", fmt::join(losses, ", "));
+}
+
+bool uses_other_protocols(const ReadRows& present) {
+  return present.get(etcd::summary_key()) || present.get(zookeeper::summary_key());
+}
+
+void note_other_protocols(SnapshotSurvey& survey, const ReadRows& present, bool is_consul_format,
+                          std::vector<std::string>& notes) {
+  if (is_consul_format) {
+    if (uses_other_protocols(present))
+      notes.emplace_back("The etcd keyspace and the ZooKeeper tree stay as they are.");
+    return;
+  }
+  auto& counts = survey.row_counts;
+  if (counts[Table::etcd_keys] > 0 || counts[Table::etcd_leases] > 0) {
+    notes.push_back(fmt::format("Also restored: etcd keys ({}) and leases ({}).",
+                                counts[Table::etcd_keys], counts[Table::etcd_leases]));
+  }
+  if (counts[Table::znodes] > 0) {
+    notes.push_back(
+        fmt::format("Also restored: ZooKeeper nodes ({}). All ZooKeeper sessions expire.",
+                    counts[Table::znodes]));
+  }
+  if (const std::uint64_t lost = etcd::read_summary(present).keys;
+      lost > 0 && counts[Table::etcd_keys] == 0) {
+    notes.push_back(fmt::format(
+        "The snapshot has no etcd keys, so the restore deletes this cluster's ({}).", lost));
+  }
+  if (const std::uint64_t lost = own_znodes_in(present); lost > 0 && counts[Table::znodes] == 0) {
+    notes.push_back(fmt::format(
+        "The snapshot has no ZooKeeper nodes, so the restore deletes this cluster's ({}).", lost));
+  }
+}
+
+void note_losses(SnapshotSurvey& survey, const MemoryRows& restored_access, const Seal* seal,
+                 std::vector<std::string>& notes) {
+  constexpr CountedTable dropped[] = {{Table::lock_requests, "holders and waiters of fair locks"},
+                                      {Table::changes, "changes in history"}};
+  for (const auto& [table, what] : dropped) {
+    const std::uint64_t count = survey.row_counts[table];
+    if (count > 0) notes.push_back(fmt::format("Not restored: {} ({}).", what, count));
+  }
+  std::vector<std::string> methods;
+  visit_acl_auth_methods(survey.access_rows, [&](const api::AclAuthMethod& method) {
+    if (reveal_config(method.config, seal).contains("<hidden>")) methods.push_back(method.name);
+    return true;
+  });
+  if (!methods.empty()) {
+    notes.push_back("Auth methods whose secrets this cluster cannot decrypt; write them again: " +
+                    some_of(methods) + ".");
+  }
+  const Seal without_keys({}, {});
+  std::vector<std::string> identities;
+  zookeeper::visit_identities(restored_access, {}, [&](const zookeeper::IdentityRow& identity) {
+    if (!(seal != nullptr ? seal : &without_keys)->reveal_text(identity.secret))
+      identities.push_back(identity.name);
+    return true;
+  });
+  if (!identities.empty()) {
+    notes.push_back(
+        "ZooKeeper identities whose passwords this cluster cannot decrypt; set them again: " +
+        some_of(identities) + ".");
+  }
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,72 @@
+// Wrong clocks: the times of backups, and retention.
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <vector>
+
+#include "daemon/backup/backup_clock.h"
+#include "daemon/backup/plan.h"
+
+namespace conclave::daemon::backup::clock_test {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct SteppingClock final : Clock {
+  Nanos boot_now() const override { return elapsed; }
+  Nanos wall_now() const override { return right() + step; }
+  Nanos right() const { return 1'800'000'000s + elapsed; }
+
+  Nanos elapsed = 1s;
+  Nanos step{};
+};
+
+TEST(BackupClock, a_brief_step_reaches_neither_the_clock_nor_the_entries) {
+  for (const Nanos step : {Nanos(1h), Nanos(-1h)}) {
+    SteppingClock host;
+    BackupClock clock(host);
+    for (int second = 0; second < 100; ++second) {
+      host.elapsed += 1s;
+      host.step = second >= 10 && second < 40 ? step : Nanos{};
+      clock.follow_host();
+      ASSERT_EQ(clock.wall_now(), host.right());
+      ASSERT_EQ(
+          clock.time_of_entry(host.wall_now(), static_cast<std::uint64_t>(host.elapsed / 1ms)),
+          host.right());
+    }
+  }
+}
+
+TEST(BackupClock, a_step_that_lasts_is_a_correction) {
+  SteppingClock host;
+  BackupClock clock(host);
+  host.step = -240h;
+  clock.follow_host();
+  host.elapsed += clock_step_patience;
+  clock.follow_host();
+  EXPECT_EQ(clock.wall_now(), host.wall_now());
+}
+
+TEST(BackupClock, a_follower_has_the_time_of_the_leader) {
+  SteppingClock host;
+  host.step = 1h;
+  BackupClock clock(host);
+  clock.follow_leader(host.right());
+  host.elapsed += 5s;
+  EXPECT_EQ(clock.wall_now(), host.right());
+}
+
+TEST(BackupClock, a_month_ahead_does_not_delete_the_week) {
+  std::vector<StoredSnapshot> snapshots;
+  for (std::uint64_t i = 0; i < 20; ++i)
+    snapshots.push_back(
+        {.position = {0, i}, .time = 1000h + static_cast<int>(i) * 6h, .is_complete = true});
+  const Nanos wrong = snapshots.back().time + 30 * 24h;
+  snapshots.push_back({.position = {0, 20}, .time = wrong, .is_complete = true});
+  EXPECT_TRUE(plan_pruning(snapshots, {28, 7 * 24h, 6h}, wrong).expired.empty());
+  EXPECT_EQ(plan_pruning(snapshots, {28, 24h, 6h}, wrong).kept.size(), 4u);
+}
+
+}  // namespace
+}  // namespace conclave::daemon::backup::clock_test
