@@ -10,6 +10,7 @@ import subprocess
 import sys
 import time
 
+import bench_backup_changes
 from bench_join import CONNECTIONS, WriteLoad
 from bench_measure import Bench, say
 from bench_servers import WORK, Conclave, request
@@ -87,8 +88,12 @@ def measure(bench, ensemble, megabytes, phase_s):
     for words in ("genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:3072 -out backup.key",
                   "pkey -in backup.key -pubout -out backup.pub"):
         subprocess.run(["openssl", *words.split()], cwd=WORK, capture_output=True, check=True)
-    fill(ensemble, megabytes)
     conclave(ensemble, "operator", "feature-level", "-raise")
+    say("six hours of changes")
+    pieces = bench_backup_changes.PIECES * min(megabytes, STATE_MEGABYTES) // STATE_MEGABYTES
+    bench.results.append(
+        bench_backup_changes.measure(lambda *words: conclave(ensemble, *words), pieces))
+    fill(ensemble, megabytes)
     # The small keys are created here, and the disk gets time to write the large ones.
     load = WriteLoad(bench, ensemble)
     time.sleep(phase_s)
@@ -121,6 +126,9 @@ def show(results, restore):
     print(f"{restore['state_megabytes']} MiB of values are a snapshot of "
           f"{restore['stored_bytes'] / 2**20:.0f} MiB; restoring it and the changes after it took "
           f"{restore['seconds']:.1f} s")
+    changes = next(one for one in results if one["workload"] == "changes")
+    print(f"{changes['writes']} writes in {changes['pieces']} pieces, from a bucket 50 ms away, took "
+          f"{changes['seconds']:.1f} s on {changes['connections']} connections")
 
 
 def run(arguments):

@@ -20,6 +20,7 @@ endfunction()
 
 conclave_fuzz(address_template SOURCES address_template_fuzz.cc DEPS cli_agent_sockaddr)
 conclave_fuzz(archive SOURCES archive_fuzz.cc DEPS api_formats_archive ZLIB::ZLIB)
+conclave_fuzz(backup SOURCES backup_fuzz.cc DEPS daemon_backup)
 conclave_fuzz(bodies SOURCES bodies_fuzz.cc DEPS api_codec daemon_http)
 conclave_fuzz(config SOURCES config_fuzz.cc DEPS cli_agent_config)
 conclave_fuzz(consul_snapshot SOURCES consul_snapshot_fuzz.cc DEPS daemon_consul_snapshot)

@@ -11,3 +11,7 @@ conclave_process_test(NAME backup_settings SCRIPT settings_test.py ISOLATED TIME
   ENVIRONMENT "${path}")
 conclave_process_test(NAME backup_storage_faults SCRIPT storage_faults_test.py ISOLATED TIMEOUT 600
   COST 100 ENVIRONMENT "${path}")
+foreach(name harm part proof successor)
+  conclave_process_test(NAME backup_${name} SCRIPT ${name}_test.py ISOLATED TIMEOUT 600 COST 60
+    ENVIRONMENT "${path}")
+endforeach()

@@ -115,6 +115,8 @@ class HttpClient(Client):
         """Takes a new lock and returns its fencing token."""
         session = self.ask("PUT", "/v1/session/create", {"NodeChecks": [], "Checks": []}).json()
         taken = self.ask("PUT", f"/v1/kv/locks/{session['ID']}?acquire={session['ID']}", b"")
+        if not taken.json():
+            raise Refused("locks are withheld after a restore")
         return int(taken.headers["X-Conclave-Fence"])
 
 

@@ -78,6 +78,8 @@ class MockS3(collections.UserDict):
         self.stalled = 0  # Requests that wait now.
         self.stored = []  # (name, bytes) of every upload, also of objects that were deleted.
         self.access_keys = set()
+        self.peers = set()  # One address for each connection.
+        self.upload_settings = set()
         self.changed = threading.Condition()
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", free_port()), Handler)
         self.server.service = self
@@ -174,6 +176,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(length)
         credential = self.headers.get("Authorization", "").partition("Credential=")[2]
         service.access_keys.add(credential.partition("/")[0])
+        service.peers.add(self.client_address)
+        if self.command == "PUT":
+            service.upload_settings.add(tuple(self.headers.get(f"x-amz-{name}") for name in (
+                "server-side-encryption", "server-side-encryption-aws-kms-key-id", "storage-class")))
         name = urllib.parse.unquote(target.path).removeprefix(f"/{BUCKET}/site/")
         query = dict(urllib.parse.parse_qsl(target.query, keep_blank_values=True))
         answer = service.answer(self.command, name, query, body) if len(body) == length else None

@@ -1,4 +1,4 @@
-"""The disaster drill of docs/backups.md, with the commands on that page and a real S3 server.
+"""Starting over as in docs/backups.md, with the commands on that page and a real S3 server.
 
 A secured cluster under load on all three protocols loses servers, then every disk, and is rebuilt
 from the bucket. The new cluster then undoes a recursive delete.
@@ -123,7 +123,7 @@ class Drill(unittest.TestCase):
         restorable_until, fence = self.work_until_the_disaster()
 
         self.build()
-        self.shell(commands("The disaster drill"))
+        self.shell(commands("Start over with new agents"))
         self.manager = (self.scratch / "new-token").read_text().strip()
         self.expect_everything_acknowledged_before(restorable_until)
         self.assertGreater(self.http.retry(self.http.fence), fence)

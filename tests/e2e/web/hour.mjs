@@ -36,6 +36,10 @@ const reports = {
     AgeSeconds: 50_400,
     Overdue: true,
     RestorableUntil: time(40_000),
+    Restorable: [
+      { From: time(90_000), Until: time(80_000) },
+      { From: time(70_000), Until: time(40_000) },
+    ],
     Running: { Phase: 'uploading', DoneBytes: 1e6 },
     Error: 'AccessDenied',
   },
@@ -80,6 +84,7 @@ await browse({ timezoneId: 'UTC' }, async (page, open) => {
   const card = (name) => page.locator(`[aria-labelledby=${name}]`);
   await card('backups').getByText('Overdue').waitFor();
   await card('backups').getByText('14 hours ago').waitFor();
+  await card('backups').getByText(' – ').nth(1).waitFor();
   await card('verification').getByText('A replica differed').waitFor();
   await card('verification').getByText('server-1').waitFor();
   const path = await chart('Writes per second').locator('.series').getAttribute('d');

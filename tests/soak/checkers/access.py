@@ -71,8 +71,6 @@ class Access(Checker):
         """The operator has read this warning and goes on, so what it names may open."""
         self.revoked = {accessor: secret for accessor, secret in self.revoked.items()
                         if accessor not in warning}
-        if "authentication" in warning and not self.run.cluster.token:
-            self.closed.discard("etcd")
 
     @contextlib.contextmanager
     def opened(self):

@@ -48,7 +48,7 @@ def rehearsal_on_a_copy(run, rnd):
     copy, rehearsal.token = rehearsal.servers[0], run.cluster.token
     copy.node = original.node
     original.copy_data_to(copy.data_dir)
-    recover(copy)
+    recover(copy, *rnd.choice([(), ("-copy",)]))
     rehearsal.start()
     time.sleep(BRIEF_S)
     rehearsal.destroy()

@@ -6,6 +6,7 @@ import time
 
 from etcd_client import ALL_KEYS, Etcd, code_of
 from events.event import BRIEF_S, EVERYTHING, event
+from events.restores import await_grace
 from testbed.datacenter import Datacenter
 from violations import require
 
@@ -19,6 +20,7 @@ def consul_moves_in(run, rnd):
     run.cluster.operate("snapshot", "save", "-format=consul", file)
     run.cluster.operate("snapshot", "restore", file)
     run.features.roll_back({})
+    await_grace(run)
 
 
 @event(EVERYTHING, replaces="etcd", stops="etcd", unless="secured")
@@ -45,6 +47,7 @@ def zookeeper_moves_in(run, rnd):
     run.cluster.operate("import", "zookeeper", "-overwrite", run.site.scratch / "ensemble/second")
     run.durability.kept["zookeeper"] = frozenset()
     run.features.roll_back({**run.features.save(), "zookeeper-client": (None, None)})
+    await_grace(run)
 
 
 @event(EVERYTHING, graceful=True, defers="features")

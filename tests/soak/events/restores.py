@@ -4,6 +4,7 @@ import collections
 import time
 
 from checkers.recoverability import moment_text
+from clients.keyspaces import KEYSPACES, insist
 from etcd_client import Etcd, code_of
 from events.event import ALL_KEYSPACES, EVERYTHING, event, impaired, roles
 from state_files import flip_byte, forge_value
@@ -41,12 +42,22 @@ def restore_in_place(run, backup, *command):
     if run.site.other:
         run.site.mirror()
     deregister_lost_hosts(run)
+    await_grace(run)
+
+
+def await_grace(run):
+    """Waits until locks are granted again, since the workloads that follow need them."""
+    def is_over():
+        notes = run.cluster.must("GET", "/v1/operator/problems").json()["Notes"]
+        return not any("grace period" in note for note in notes)
+    run.cluster.wait(is_over, "locks stay withheld", seconds=120)
 
 
 def deregister_lost_hosts(run):
     lost = {host.node for host in run.site.hosts} - {host.node for host in run.cluster.nodes()}
     for name in lost:
         run.cluster.must("PUT", "/v1/catalog/deregister", {"Node": name})
+        run.cluster.console().ask("PUT", f"/v1/agent/force-leave/{name}?prune")
 
 
 def rebuild(run, backup, *command, prefix="", keeps_other=False):
@@ -58,11 +69,16 @@ def rebuild(run, backup, *command, prefix="", keeps_other=False):
     cluster = site.new_cluster(prefix)
     site.client_token = ""
     restore_into(run, cluster, backup, *command)
+    if prefix:
+        cluster.wait(lambda: all(check["Node"].startswith(prefix) for check in cluster.must(
+            "GET", "/v1/health/state/passing").json() if check["CheckID"] == "serfHealth"),
+            "the lost hosts stay passing", "discovery", seconds=60)
     with impaired(*cluster.servers):
         site.adopt(cluster)
     run.discovery.register()
     run.discovery.await_verdicts()
     deregister_lost_hosts(run)
+    await_grace(run)
 
 
 @event("operator", replaces=ALL_KEYSPACES)
@@ -115,8 +131,45 @@ def disaster_drill(run, rnd):
     rebuild(run, latest, "backup", "restore", *run.recoverability.source())
 
 
-def recover(host):
-    code, output = host.run("operator", "recover", "-data-dir", host.data_dir, "-yes")
+@event("operator", graceful=True)
+def restore_part(run, rnd):
+    """A key in each keyspace is overwritten, and only that key is restored."""
+    key, file = f"{run.step.name}-part", run.site.scratch / f"{run.step.name}-part.snap"
+
+    def write_all(value):
+        for connect in KEYSPACES.values():
+            with connect(run.site.client_token) as client:
+                insist(run.cluster, client.put, key, value)
+    write_all(1)
+    run.cluster.operate("snapshot", "save", file)
+    write_all(2)
+    for name, connect in KEYSPACES.items():
+        run.cluster.operate("snapshot", "restore", "-keyspace", name.replace("consul", "kv"),
+                            "-match", f"{key}$", file)
+        with connect(run.site.client_token) as client:
+            value = insist(run.cluster, client.get, key).value
+        require(value == 1, "recoverability", f"the restored {name} key has the value {value}")
+
+
+@event(EVERYTHING, replaces=ALL_KEYSPACES, needs="backups", unless="secured")
+def successor(run, rnd):
+    """All servers are lost, and a successor starts from the backups. The agents keep running."""
+    run.recoverability.await_shipment()
+    source, (first, *others) = run.recoverability.source(), run.cluster.servers
+    with impaired(first, *others):
+        for server in run.cluster.servers:
+            server.kill()
+            server.wipe()
+        code, output = first.run("operator", "rebuild", "-successor", "-data-dir", first.data_dir,
+                                 *source)
+        require(code == 0, "recoverability", f"operator rebuild: {output}")
+        rejoin(run, first, others)
+        if not run.cluster.must("GET", "/v1/operator/backup").json()["Enabled"]:
+            run.site.schedule_backups()
+
+
+def recover(host, *flags):
+    code, output = host.run("operator", "recover", "-data-dir", host.data_dir, "-yes", *flags)
     require(code == 0, "recoverability", f"operator recover: {output}")
 
 
@@ -136,8 +189,9 @@ def salvage(run, rnd):
     value, (server,) = store_cold_value(run, rnd), run.cluster.servers
     server.stop()
     flip_byte(server, value)
-    recover(server)
+    recover(server, "-successor")
     server.start()
+    await_grace(run)
 
 
 @event(EVERYTHING, replaces=ALL_KEYSPACES, unless="single")
@@ -163,13 +217,20 @@ def recover_from_leader(run, rnd, user):
         survivor.stop()  # It has every acknowledged write.
         survivor.give_to(user)
         recover(survivor)
-        run.histories.era += 1
-        survivor.start()
-        run.cluster.must("PUT", "/v1/kv/settled")
-        for server in others:
-            server.start(*run.cluster.join_flags())
-        run.cluster.settle()
+        rejoin(run, survivor, others)
     return survivor
+
+
+def rejoin(run, first, others):
+    """Starts the server that has the state, and then the empty ones."""
+    run.histories.era += 1
+    first.start()
+    run.cluster.must("PUT", "/v1/kv/settled")
+    run.cluster.operate("operator", "confirm-recovery")
+    for server in others:
+        server.start(*run.cluster.join_flags())
+    run.cluster.settle()
+    await_grace(run)
 
 
 @event(EVERYTHING, replaces=ALL_KEYSPACES, defers="features")

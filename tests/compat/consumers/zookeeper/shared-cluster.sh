@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Kubernetes, Kafka and a script under `conclave lock` share one cluster, while careless clients of
-# each protocol take turns at its leader. SCALE changes the size of their work.
+# each protocol take turns at its leader. SCALE changes the size of their work. Then a deleted
+# namespace is restored from the backups, which the others must not notice.
 # shellcheck source=tests/compat/consumers/zookeeper/harness.sh
 source "$(dirname "$0")/harness.sh"
 # shellcheck source=tests/compat/consumers/kube_apiserver.sh
@@ -41,6 +42,29 @@ while read -r -u 3 name protocol; do
   create_map "$name" after >/dev/null
   expect "Kubernetes' watch goes on" "ADDED $name=after" 30 last_watched
 done 3< <(careless --list)
+
+# No controller runs here, so the script empties and finalizes the namespace itself.
+maps() { kubectl get configmaps -o 'jsonpath={.items[*].metadata.name}'; }
+is_shipped() {
+  [[ $(conclave backup status -format json | jq -r .RestorableUntil) > $moment ]] && echo yes
+}
+succeeds "backups are turned on" conclave backup schedule -to "$SCRATCH/backups"
+create_map last before >/dev/null
+names=$(maps)
+moment=$(date -u +%FT%T.%3NZ)
+succeeds "the objects are deleted" kubectl delete configmaps --all
+succeeds "the namespace is deleted" kubectl delete namespace trial --wait=false
+kubectl get namespace trial -o json | jq '.spec.finalizers = []' |
+  post /api/v1/namespaces/trial/finalize @- -X PUT >/dev/null
+expect "the namespace is gone" 404 30 status /api/v1/namespaces/trial
+succeeds "another one is created meanwhile" kubectl create namespace later
+expect "that moment is in the backups" yes 60 is_shipped
+succeeds "the namespace is restored" conclave backup restore -to "$moment" -keyspace etcd \
+  -prefix /registry/ -match '/trial(/|$)'
+expect "kubectl sees its objects" "$names" 30 maps
+same "it is active" Active "$(ask .status.phase /api/v1/namespaces/trial)"
+same "the other one stays" 200 "$(status /api/v1/namespaces/later)"
+succeeds "a restored object can be changed" kubectl label configmap last restored=yes
 
 same "there was no election" "$first_term" "$(term)"
 same "the apiserver has kept its watches" "$lists" "$(lists_by_apiserver)"

@@ -1,0 +1,149 @@
+"""The disaster drill of docs/backups.md: a secured, linked cluster loses all servers, and its
+successor starts from the bucket and the private key. Also copies, which must harm nothing."""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+import time
+import unittest
+
+from backed_up import BACKUP, DEADLINE_S, make_key, seconds_of
+from cluster import eventually
+from datacenters import Datacenter, Datacenters
+from destinations import MockS3, use_test_credentials
+from server_process import binary, free_address
+from zookeeper_client import connect, open_zookeeper_port
+
+PAGE = (pathlib.Path(__file__).resolve().parents[3] / "docs" / "backups.md").read_text()
+REBUILD = re.search(r"(?s)```sh\n(.*?)```", PAGE[PAGE.index("# The disaster drill\n"):])[1]
+
+
+class Succession(unittest.TestCase):
+    def setUp(self):
+        use_test_credentials()
+        self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.storage = self.enterContext(MockS3())
+        self.world = Datacenters(dc1=1, dc2=1)
+        open_zookeeper_port(self.world["dc1"].members[0])
+        self.enterContext(self.world)
+        self.lost, self.other = self.world["dc1"], self.world["dc2"]
+
+    def soon(self, condition, complaint, cluster):
+        return eventually(condition, complaint, cluster, DEADLINE_S)
+
+    def wait_for_shipment(self, cluster):
+        now = time.time()
+        self.soon(lambda: seconds_of(cluster.must("GET", BACKUP).json()["RestorableUntil"]) > now,
+                  "nothing is shipped", cluster)
+
+    def new_cluster(self, name):
+        """One server of dc1 with another name and other ports, not started yet."""
+        cluster = Datacenter("dc1", 0, network=self.world.network)
+        self.world.all[name], cluster.token = cluster, self.lost.token
+        open_zookeeper_port(cluster.add(name))
+        return cluster, cluster.members[0]
+
+    def start(self, cluster):
+        cluster.members[0].start(wait=False)
+        self.soon(lambda: cluster.members[0].known_leader(), "there is no leader", cluster)
+
+    def problems(self, cluster):
+        return json.dumps(cluster.must("GET", "/v1/operator/problems").json()["Problems"])
+
+    def rebuild(self, server, lineage):
+        (self.scratch / "conclave").unlink(missing_ok=True)
+        (self.scratch / "conclave").symlink_to(os.path.abspath(binary()))
+        environment = {**os.environ, "PATH": f"{self.scratch}:{os.environ['PATH']}",
+                       "DESTINATION": self.storage.destination}
+        script = REBUILD.replace("/var/lib/conclave", server.data_dir)
+        done = subprocess.run(["bash", "-ec", script.replace("-successor", lineage)], text=True,
+                              cwd=self.scratch, env=environment, capture_output=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return done.stdout
+
+    def test_the_drill(self):
+        lost, other = self.lost, self.other
+        agent = lost.add_agent("agent", {"addresses": {"https": free_address()}})
+        agent.start(wait=False)
+        agent.wait_until_listed()
+        lost.must("PUT", "/v1/agent/service/register",
+                  {"Name": "web", "Check": {"TTL": "1h", "Status": "passing"}})
+        for cluster in (lost, other):
+            cluster.secure()
+        self.world.link("dc2", "dc1", "-accept-clashes")
+        token = lost.new_token("solr", 'znode_prefix "/" { policy = "write" }')
+        (self.scratch / "password").write_text("secret")
+        lost.operate("zookeeper", "identity", "set", "-password-file", str(self.scratch / "password"),
+                     "-accessor-id", token["AccessorID"], "digest:solr")
+        _, public = make_key(self.scratch / "backup")
+        lost.operate("backup", "schedule", "-to", self.storage.destination, "-public-key", public,
+                     "-ship-interval", "2s")
+        lost.must("PUT", "/v1/kv/last", "write")
+        self.wait_for_shipment(lost)
+
+        copy, copy_server = self.new_cluster("copy")
+        self.assertIn("new CA", self.rebuild(copy_server, "-copy"))
+        self.start(copy)
+        copy.wait_for("/v1/kv/last?raw", "write")
+        self.assertFalse(copy.must("GET", BACKUP).json()["Enabled"])
+        self.assertEqual(copy.report()["Datacenters"], [])
+        copy_server.kill()
+
+        lost.members[0].kill()
+        successor, server = self.new_cluster("successor")
+        self.assertNotIn("missing", self.rebuild(server, "-successor"))
+        self.start(successor)
+        self.assertEqual(successor.call("GET", "/v1/kv/last", token="").status, 403)
+        lost.wait_for("/v1/kv/last?raw", "write")  # Through the agent, which was never touched.
+        lost.must("PUT", "/v1/agent/check/fail/service:web", b"")
+        self.soon(lambda: not successor.must("GET", "/v1/health/service/web?passing").json(),
+                  "the agent does not sync", successor)
+        other.wait_for("/v1/kv/last?raw&dc=dc1", "write", token=lost.token)
+        self.assertEqual(successor.must("GET", f"/v1/acl/token/{token['AccessorID']}").json()
+                         ["SecretID"], token["SecretID"])
+        with connect(server.zookeeper_address) as client:
+            client.auth("digest", "solr:secret")
+            client.create("/after")
+        self.wait_for_shipment(successor)
+
+        second = successor.add("second")
+        second.arguments += ["-join-token",
+                             successor.operate("cluster", "join-token", "-server").split()[0]]
+        second.start(wait=False)
+        self.soon(second.known_leader, "no other server can join", successor)
+
+    def test_a_recovered_disk_takes_over_only_when_it_is_confirmed(self):
+        original, other = self.lost, self.other
+        self.world.link("dc2", "dc1")
+        original.operate("backup", "schedule", "-to", self.storage.destination, "-ship-interval",
+                         "2s")
+        recovered, server = self.new_cluster("recovered")
+        original.members[0].stop()
+        shutil.copytree(original.members[0].data_dir, server.data_dir)
+        self.start(original)
+        original.must("PUT", "/v1/kv/who", "original")
+        self.wait_for_shipment(original)
+        printed = server.run("operator", "recover", "-yes", "-data-dir", server.data_dir).stdout
+        self.assertIn("The backups have later writes", printed)
+        self.assertIn("confirm-recovery", printed)
+        self.start(recovered)
+        recovered.must("PUT", "/v1/kv/who", "recovered")
+        self.soon(lambda: "its backups and links are paused" in self.problems(recovered),
+                  "doctor does not tell", recovered)
+        self.assertNotEqual(recovered.run("backup", "now").returncode, 0)
+        self.assertEqual([name for name in self.storage if "/0001-" in name], [])
+        other.wait_for("/v1/kv/who?raw&dc=dc1", "original")
+
+        recovered.operate("operator", "confirm-recovery")
+        self.wait_for_shipment(recovered)
+        self.soon(lambda: "Two clusters run as dc1" in self.problems(other), "no conflict", other)
+        other.wait_for("/v1/kv/who?raw&dc=dc1", "recovered")
+        self.assertIn("Nothing waits", recovered.operate("operator", "confirm-recovery"))
+
+
+if __name__ == "__main__":
+    unittest.main()
