@@ -136,17 +136,11 @@ Result<void> Survivor::build(const Succession& succession, Progress& progress) {
   if (!findings_.damaged_rows.empty()) CONCLAVE_TRY(switch_to_intact_rows());
   CONCLAVE_TRY(apply_entries(progress));
   daemon::GenerationStore::Frozen state = store_->freeze();
-  daemon::RestoreBasis basis = basis_of(state.snapshot.rows(), succession, has_every_write());
+  daemon::RestoreBasis basis = basis_of(state.snapshot.rows(), succession);
   CONCLAVE_TRY_ASSIGN(const auto seal, Seal::open(data_dir_ + "/seal.key"));
-  CONCLAVE_TRY_ASSIGN(findings_.notes, settle_lineage(succession, *seal, basis));
+  CONCLAVE_TRY_ASSIGN(findings_.notes, settle_lineage(succession, findings_.node_id, *seal, basis));
   return stage_files(data_dir_, std::make_unique<daemon::StateRows>(std::move(state.snapshot)),
                      std::move(basis), new_log(succession.lineage), progress);
-}
-
-/// Only a cluster of one server cannot have acknowledged a write elsewhere.
-bool Survivor::has_every_write() const {
-  return findings_.configuration.servers.size() == 1 && !findings_.damage && !findings_.left_out &&
-         findings_.damaged_rows.empty();
 }
 
 /// A command that meets a damaged row ends the process, so the log is applied to a copy without it.

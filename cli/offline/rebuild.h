@@ -70,7 +70,6 @@ class Survivor {
   Result<void> open_store(std::string directory);
   Result<void> switch_to_intact_rows();
   Result<void> apply_entries(Progress& progress);
-  bool has_every_write() const;
   StagedLog new_log(Lineage lineage) const;
 
   const std::string data_dir_;

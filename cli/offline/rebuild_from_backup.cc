@@ -20,11 +20,9 @@
 #include "cli/offline/saved_state.h"
 #include "cli/offline/staged_files.h"
 #include "cli/offline/succession.h"
-#include "daemon/members/reconcile.h"
 #include "daemon/security/certification.h"
 #include "daemon/snapshot/snapshot_reader.h"
 #include "daemon/store/memory_rows.h"
-#include "daemon/tables/members.h"
 #include "daemon/tables/registry.h"
 #include "daemon/tables/single_rows.h"
 
@@ -91,7 +89,7 @@ Result<daemon::SnapshotReader> reader_of(const Descriptor& state) {
   return daemon::SnapshotReader::read(std::move(copy), "the snapshot");
 }
 
-/// Checks every row, and returns those that describe the cluster. Its servers have left.
+/// Checks every row, and returns those that describe the cluster.
 Result<daemon::MemoryRows> read_cluster_rows(const Descriptor& state) {
   CONCLAVE_TRY_ASSIGN(daemon::SnapshotReader reader, reader_of(state));
   const daemon::RestoreBasis any_state;
@@ -102,12 +100,7 @@ Result<daemon::MemoryRows> read_cluster_rows(const Descriptor& state) {
     if (!more) return rows;
     CONCLAVE_TRY(check.row(reader.key(), reader.row()));
     const auto table = static_cast<Table>(reader.key().front());
-    if (std::ranges::count(cluster_tables, table) == 0) continue;
-    rows.put(reader.key(), reader.row());
-    if (table != Table::members) continue;
-    CONCLAVE_TRY_ASSIGN(auto member, api::decode_record<api::Member>(reader.row()));
-    if (daemon::is_server(member)) member.status = std::to_underlying(api::MemberStatus::left);
-    rows.put(reader.key(), api::encode_record(member));
+    if (std::ranges::count(cluster_tables, table) > 0) rows.put(reader.key(), reader.row());
   }
 }
 
@@ -183,13 +176,13 @@ Result<std::vector<std::string>> rebuild_in(const std::string& data_dir, Rebuild
   if (source.secrets)
     CONCLAVE_TRY(adopt_secrets(data_dir, *source.secrets, succession, *seal, cluster));
   CONCLAVE_TRY(seal->ensure_key());
-  daemon::RestoreBasis basis = basis_of(cluster, succession, false);
-  CONCLAVE_TRY_ASSIGN(auto notes, settle_lineage(succession, *seal, basis));
+  daemon::RestoreBasis basis = basis_of(cluster, succession);
+  CONCLAVE_TRY_ASSIGN(auto notes, settle_lineage(succession, "", *seal, basis));
   if (!source.secrets && !has_own_seal) {
     notes.emplace_back(
         "Only encrypted backups carry the seal key. Without it, the secrets of auth methods, "
-        "mirrors "
-        "and ZooKeeper identities must be set again, and those of tokens work but cannot be read.");
+        "mirrors and ZooKeeper identities must be set again, and those of tokens work but cannot "
+        "be read.");
   }
   if (!source.secrets && succession.lineage == Lineage::successor)
     notes.emplace_back("Backups are off, unless the configuration turns them on.");
@@ -220,15 +213,19 @@ Result<int> run_operator_rebuild(const Invocation& call) {
   const std::string data_dir = call.flags.text("data-dir");
   CONCLAVE_TRY(make_directories(data_dir));
   CONCLAVE_TRY_ASSIGN(const Descriptor lock, lock_data_dir(data_dir));
+  const std::string unfinished = unfinished_rebuild_path(data_dir);
   for (const char* name : {"raft", "state", "agent/servers"}) {
-    if (path_exists(fmt::format("{}/{}", data_dir, name)))
+    if (!path_exists(unfinished) && path_exists(fmt::format("{}/{}", data_dir, name)))
       return refuse(
           fmt::format("a node has run in {}: move it away, or name an empty directory", data_dir));
   }
+  CONCLAVE_TRY(write_file_atomically(unfinished, ""));
   CONCLAVE_TRY_ASSIGN(RebuildSource source, has_file ? source_in_file(call, succession.lineage)
                                                      : source_in_backups(call));
   CONCLAVE_TRY_ASSIGN(const auto notes,
                       rebuild_in(data_dir, std::move(source), succession, call.err));
+  CONCLAVE_TRY(remove_file(unfinished));
+  CONCLAVE_TRY(sync_directory(data_dir));
   for (const std::string& note : notes) call.out << printable(note) << "\n";
   return exit_ok;
 }

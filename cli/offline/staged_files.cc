@@ -63,7 +63,7 @@ Result<void> stage_state(const std::string& data_dir, daemon::GenerationPlan pla
 Result<Descriptor> lock_data_dir(const std::string& data_dir) {
   give_files_to_owner_of(data_dir);
   Result<Descriptor> lock = lock_file(data_dir + "/lock");
-  if (lock) return lock;
+  if (lock || lock.error().code != ErrorCode::exists) return lock;
   return fail(lock.error().code, fmt::format("{} is in use: stop the server first", data_dir));
 }
 
@@ -92,6 +92,10 @@ Result<void> stage_files(const std::string& data_dir, std::unique_ptr<daemon::Ro
 
 bool rebuild_was_interrupted(const std::string& data_dir) {
   return path_exists(complete_path(data_dir));
+}
+
+std::string unfinished_rebuild_path(const std::string& data_dir) {
+  return data_dir + "/rebuilding";
 }
 
 Result<std::string> put_staged_in_place(const std::string& data_dir) {

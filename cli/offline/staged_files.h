@@ -33,6 +33,10 @@ Result<void> stage_files(const std::string& data_dir, std::unique_ptr<daemon::Ro
 /// True between stage_files() and the end of put_staged_in_place(): no server may start.
 bool rebuild_was_interrupted(const std::string& data_dir);
 
+/// A file that `operator rebuild` keeps until it has succeeded. The server must not start
+/// meanwhile, because it would form an empty cluster.
+std::string unfinished_rebuild_path(const std::string& data_dir);
+
 /// Returns where the former files are; "" = there were none. After a crash, call it again.
 Result<std::string> put_staged_in_place(const std::string& data_dir);
 

@@ -10,6 +10,7 @@
 #include "base/run/random.h"
 #include "daemon/command/feature_level.h"
 #include "daemon/federation/directory.h"
+#include "daemon/members/reconcile.h"
 #include "daemon/security/certification.h"
 #include "daemon/store/memory_rows.h"
 #include "daemon/tables/federation.h"
@@ -30,11 +31,11 @@ class ClusterRows {
     datacenter_ = datacenter_in(rows_);
   }
 
-  Result<void> settle() {
+  Result<void> settle(std::string_view survivor_id) {
     CONCLAVE_TRY(settle_ca());
     settle_links();
     settle_backups();
-    if (is_copy()) forget_members();
+    settle_members(survivor_id);
     return {};
   }
 
@@ -104,14 +105,21 @@ class ClusterRows {
     rows_.put(daemon::backup_key(), api::encode_record(state));
   }
 
-  /// So that the copy calls no node of the original.
-  void forget_members() {
-    std::vector<std::string> names;
+  /// A copy must call no node of the original. A replaced server must not be waited for.
+  void settle_members(std::string_view survivor_id) {
+    std::vector<api::Member> members;
     daemon::visit_members(rows_, [&](const api::Member& member) {
-      names.push_back(member.name);
+      members.push_back(member);
       return true;
     });
-    for (const std::string& name : names) rows_.erase(daemon::member_key(name));
+    for (api::Member& member : members) {
+      if (is_copy()) {
+        rows_.erase(daemon::member_key(member.name));
+      } else if (daemon::is_server(member) && member.id != survivor_id) {
+        member.status = std::to_underlying(api::MemberStatus::left);
+        rows_.put(daemon::member_key(member.name), api::encode_record(member));
+      }
+    }
   }
 
   const Succession& succession_;
@@ -146,12 +154,11 @@ Result<Succession> read_succession(const ParsedFlags& flags) {
   return succession;
 }
 
-daemon::RestoreBasis basis_of(const daemon::ReadRows& source, const Succession& succession,
-                              bool knows_holders) {
+daemon::RestoreBasis basis_of(const daemon::ReadRows& source, const Succession& succession) {
   const auto grace = succession.grace.value_or(Nanos{}) / std::chrono::milliseconds(1);
   // The holders of the original's locks work on the original.
   const daemon::RestoreRules rules{
-      .knows_holders = knows_holders,
+      .knows_holders = false,
       .has_grace = succession.grace || succession.lineage == Lineage::copy,
       .grace_ms = static_cast<std::uint64_t>(grace)};
   daemon::RestoreBasis basis = daemon::restore_basis(source, 0, rules);
@@ -160,16 +167,21 @@ daemon::RestoreBasis basis_of(const daemon::ReadRows& source, const Succession& 
   return basis;
 }
 
-Result<std::vector<std::string>> settle_lineage(const Succession& succession, Seal& seal,
+Result<std::vector<std::string>> settle_lineage(const Succession& succession,
+                                                std::string_view survivor_id, Seal& seal,
                                                 daemon::RestoreBasis& basis) {
   ClusterRows cluster(succession, seal, basis.present);
-  CONCLAVE_TRY(cluster.settle());
+  CONCLAVE_TRY(cluster.settle(survivor_id));
   basis.present = cluster.rows();
+  if (!succession.grace && succession.lineage != Lineage::copy) {
+    cluster.notes.emplace_back(
+        "For up to a minute after the start no lock is granted, because it may have a holder that "
+        "this state lacks.");
+  }
   if (cluster.has_paused) {
     cluster.notes.emplace_back(
         "Backups and links are paused, because the original may still run. If this cluster "
-        "replaces "
-        "it, run `conclave operator confirm-recovery` after the start.");
+        "replaces it, run `conclave operator confirm-recovery` after the start.");
   }
   const bool needs_rules = cluster.has_paused || succession.lineage != Lineage::unconfirmed;
   if (needs_rules && basis.feature_level < daemon::restore_rules_level) {

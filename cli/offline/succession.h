@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "api/model/backup.h"
@@ -34,12 +35,13 @@ std::vector<FlagSpec> with_succession_flags(std::vector<FlagSpec> own);
 Result<Succession> read_succession(const ParsedFlags& flags);
 
 /// `source`: the state, or at least its Meta, its time and the tables that a restore keeps.
-daemon::RestoreBasis basis_of(const daemon::ReadRows& source, const Succession& succession,
-                              bool knows_holders);
+daemon::RestoreBasis basis_of(const daemon::ReadRows& source, const Succession& succession);
 
 /// Edits the rows that describe the cluster. If `seal` cannot open the CA's key, the cluster gets a
-/// new CA, as a copy does. Returns what the operator must know, one sentence each.
-Result<std::vector<std::string>> settle_lineage(const Succession& succession, Seal& seal,
+/// new CA, as a copy does. All servers but the survivor ("" = none) have left. Returns what the
+/// operator must know, one sentence each.
+Result<std::vector<std::string>> settle_lineage(const Succession& succession,
+                                                std::string_view survivor_id, Seal& seal,
                                                 daemon::RestoreBasis& basis);
 
 /// That of the source's servers; "dc1" if it has none.

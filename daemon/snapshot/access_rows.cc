@@ -29,8 +29,9 @@ MemoryRows access_rows_of(const ReadRows& state) {
   return copy;
 }
 
-Result<SnapshotSurvey> survey_snapshot(const std::string& path, const RestoreBasis& basis,
-                                       FunctionRef<void(std::string_view key)> visit) {
+Result<SnapshotSurvey> survey_snapshot(
+    const std::string& path, const RestoreBasis& basis,
+    FunctionRef<void(std::string_view key, std::string_view row)> visit) {
   CONCLAVE_TRY_ASSIGN(SnapshotReader file, SnapshotReader::open(path));
   Restamping check(basis);
   SnapshotSurvey survey;
@@ -40,7 +41,7 @@ Result<SnapshotSurvey> survey_snapshot(const std::string& path, const RestoreBas
     CONCLAVE_TRY(check.row(file.key(), file.row()));
     const auto table = static_cast<Table>(file.key().front());
     ++survey.row_counts[table];
-    visit(file.key());
+    visit(file.key(), file.row());
     if (is_access_table(table)) survey.access_rows.put(file.key(), file.row());
   }
   if (!check.saw_meta()) return fail(ErrorCode::corrupt, "the snapshot contains no state");

@@ -24,9 +24,10 @@ struct SnapshotSurvey {
   GraceTimes grace_times = {};
 };
 /// Reads and validates the whole snapshot file. Fails if the snapshot is not restorable. `visit`
-/// is called with the key of each row.
-Result<SnapshotSurvey> survey_snapshot(const std::string& path, const RestoreBasis& basis,
-                                       FunctionRef<void(std::string_view key)> visit);
+/// is called with each row.
+Result<SnapshotSurvey> survey_snapshot(
+    const std::string& path, const RestoreBasis& basis,
+    FunctionRef<void(std::string_view key, std::string_view row)> visit);
 
 struct SnapshotFile {
   std::string id;  ///< SHA-256.

@@ -24,13 +24,27 @@ void add_deletions(const PartIndex& wanted, const PartIndex& present, const Diff
   }
 }
 
+/// The nodes that the cluster lacks, and that a chosen node needs above it.
+std::set<std::string_view> missing_parents(const PartIndex& wanted, const PartIndex& present,
+                                           const DifferenceRules& rules) {
+  std::set<std::string_view> parents;
+  if (!rules.is_tree) return parents;
+  for (const auto& [key, entry] : std::views::reverse(wanted)) {
+    const std::string_view parent = api::zookeeper::parent_of(key);
+    const bool is_needed = parents.contains(key) || (!entry.is_held && rules.is_chosen(key));
+    if (is_needed && !present.contains(parent)) parents.insert(parent);
+  }
+  return parents;
+}
+
 }  // namespace
 
 PartDifference difference_of(PartIndex wanted, const PartIndex& present,
                              const DifferenceRules& rules) {
   PartDifference difference;
+  const auto parents = missing_parents(wanted, present, rules);
   for (auto& [key, entry] : wanted) {
-    if (!rules.is_chosen(key)) continue;
+    if (!rules.is_chosen(key) && !parents.contains(key)) continue;
     const auto found = present.find(key);
     const daemon::PartEntry* now = found == present.end() ? nullptr : &found->second;
     if (entry.is_held || (now != nullptr && now->is_held)) {
@@ -38,6 +52,8 @@ PartDifference difference_of(PartIndex wanted, const PartIndex& present,
     } else if (now != nullptr && now->digest == daemon::digest_of(entry.content)) {
       ++difference.equal;
     } else if (now == nullptr || !rules.only_missing) {
+      if (now != nullptr && !now->content.acl.empty() && now->content.acl != entry.content.acl)
+        difference.changed_acls.push_back(key);
       entry.key = key;
       entry.version = now == nullptr ? 0 : now->version;
       difference.writes.push_back(std::move(entry));

@@ -20,6 +20,7 @@ struct PartDifference {
   std::vector<daemon::PartEntry> writes = {};
   std::uint64_t equal = 0;
   std::uint64_t held = 0;  ///< Left alone, because a session, lease or lock has them on one side.
+  std::vector<std::string> changed_acls = {};  ///< The protected znodes that get another ACL.
 };
 
 struct DifferenceRules {

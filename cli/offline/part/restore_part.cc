@@ -1,6 +1,7 @@
 #include "cli/offline/part/restore_part.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <re2/re2.h>
 
 #include <algorithm>
@@ -90,6 +91,8 @@ void print_difference(std::ostream& out, const PartDifference& difference, bool 
   const auto count = [&](char sign) { return std::ranges::count(writes, sign, sign_of); };
   out << fmt::format("To create: {}, to change: {}, to delete: {}, equal: {}\n", count('+'),
                      count('~'), count('-'), difference.equal);
+  for (const std::string& path : difference.changed_acls)
+    out << "The ACL of " << printable(path) << " changes\n";
   if (difference.held > 0) {
     out << fmt::format(
         "Left alone, because they belong to a session, a lease, a lock or the system: {}\n",
@@ -103,32 +106,49 @@ std::uint64_t bytes_of(const PartEntry& write) {
   return bytes;
 }
 
+/// A batch that meets a changed key is halved, so that only that key is left out.
+Result<void> write_batch(const Invocation& call, const StatePart& target,
+                         std::span<const PartEntry> batch, std::vector<std::string>& contested) {
+  const auto written = call.client().expect_ok(
+      "PUT", part_url(target), {},
+      api::encode_record(daemon::PartEntries{{batch.begin(), batch.end()}}));
+  if (written) return {};
+  if (written.error().code != ErrorCode::conflict) return std::unexpected(written.error());
+  if (batch.size() == 1) {
+    contested.push_back(printable(batch.front().key));
+    return {};
+  }
+  CONCLAVE_TRY(write_batch(call, target, batch.first(batch.size() / 2), contested));
+  return write_batch(call, target, batch.subspan(batch.size() / 2), contested);
+}
+
 Result<void> write_difference(const Invocation& call, const StatePart& target,
-                              std::vector<PartEntry> writes) {
+                              std::span<const PartEntry> writes) {
   Progress progress(call.err, "Writing");
   std::uint64_t total = 0;
   for (const PartEntry& write : writes) total += bytes_of(write);
   progress.set_total(total);
-  for (std::size_t done = 0; done < writes.size();) {
-    daemon::PartEntries batch;
-    std::uint64_t bytes = 0;
-    for (std::size_t next = done;
-         next < writes.size() && batch.entries.size() < daemon::part_writes_max; ++next) {
-      if (next > done && bytes + bytes_of(writes[next]) > daemon::part_write_bytes) break;
-      bytes += bytes_of(writes[next]);
-      batch.entries.push_back(std::move(writes[next]));
-    }
-    const auto written =
-        call.client().expect_ok("PUT", part_url(target), {}, api::encode_record(batch));
+  std::vector<std::string> contested;
+  for (std::size_t done = 0, end = 0; done < writes.size(); done = end) {
+    std::uint64_t bytes = bytes_of(writes[end++]);
+    while (end < writes.size() && end - done < daemon::part_writes_max &&
+           bytes + bytes_of(writes[end]) <= daemon::part_write_bytes)
+      bytes += bytes_of(writes[end++]);
+    const auto written = write_batch(call, target, writes.subspan(done, end - done), contested);
     if (!written) {
-      return refuse(fmt::format(
-          "{}. {} of {} keys were written, up to before {}. Run the command again to go on",
-          written.error().message, done, writes.size(), batch.entries.front().key));
+      return refuse(
+          fmt::format("{}. It stopped after {} of {} keys. Run the command again to go on",
+                      written.error().message, done, writes.size()));
     }
-    done += batch.entries.size();
     progress.add(bytes);
   }
-  return {};
+  if (contested.empty()) return {};
+  const std::size_t count = contested.size();
+  contested.resize(std::min(count, differences_shown_max));
+  return refuse(fmt::format(
+      "{} of {} keys have changed since they were compared, and were left as they are: {}. The "
+      "others were written. Stop their writer and run the command again",
+      count, writes.size(), fmt::join(contested, ", ")));
 }
 
 }  // namespace
@@ -158,11 +178,22 @@ Result<std::optional<StatePart>> chosen_part(const ParsedFlags& flags) {
   }
   if (flags.value("grace"))
     return refuse("restoring a part touches no lock, so it takes no -grace");
+  // An unset variable of a script must not widen the part to the whole keyspace.
+  for (const char* name : {"prefix", "match", "as"}) {
+    if (flags.value(name) == "") return refuse(fmt::format("-{} is empty", name));
+  }
   CONCLAVE_TRY_ASSIGN(const auto keyspace, daemon::parse_keyspace(flags.text("keyspace")));
   const StatePart part{
       keyspace, flags.value("prefix").value_or(keyspace == api::KeyspaceId::zookeeper ? "/" : "")};
   CONCLAVE_TRY(daemon::check_part(part));
-  CONCLAVE_TRY(daemon::check_part(target_of(flags, part)));
+  const StatePart target = target_of(flags, part);
+  CONCLAVE_TRY(daemon::check_part(target));
+  if (keyspace == api::KeyspaceId::zookeeper) {
+    if (flags.value("as") && (target.prefix + "/").starts_with("/zookeeper/"))
+      return refuse("-as must not lie in /zookeeper, which is reserved");
+  } else if (part.prefix.ends_with('/') && !target.prefix.ends_with('/')) {
+    return refuse("-prefix ends with a slash, so -as must too");
+  }
   CONCLAVE_TRY(rules_of(flags, part));
   return part;
 }
@@ -177,7 +208,7 @@ Result<int> restore_part(const Invocation& call, const StatePart& part, Descript
     return refuse("the snapshot has nothing in that part, so nothing was changed");
   CONCLAVE_TRY_ASSIGN(const PartIndex present, read_cluster_part(call, target));
   if (present.empty()) CONCLAVE_TRY(check_parent(call, target));
-  PartDifference difference = difference_of(std::move(wanted), present, rules);
+  const PartDifference difference = difference_of(std::move(wanted), present, rules);
   const bool is_dry_run = call.flags.is_on("dry-run");
   print_difference(call.out, difference, is_dry_run);
   const std::size_t count = difference.writes.size();
@@ -187,7 +218,7 @@ Result<int> restore_part(const Invocation& call, const StatePart& part, Descript
   }
   if (must_ask(call) && !has_typed(call.terminal, "restore"))
     return complain(call.terminal, "Nothing was changed.");
-  CONCLAVE_TRY(write_difference(call, target, std::move(difference.writes)));
+  CONCLAVE_TRY(write_difference(call, target, difference.writes));
   call.out << fmt::format("Restored the part, with {} writes\n", count);
   return exit_ok;
 }

@@ -9,9 +9,11 @@
 #include "api/zookeeper/path.h"
 #include "daemon/consul_snapshot/access_records.h"
 #include "daemon/request/authorization/restored_access.h"
+#include "daemon/state/restore/part.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/etcd/keyspace.h"
 #include "daemon/tables/key.h"
+#include "daemon/tables/row.h"
 #include "daemon/tables/zookeeper/clients.h"
 #include "daemon/tables/zookeeper/nodes.h"
 
@@ -56,6 +58,25 @@ std::string LostKeys::note(bool is_consul_format) const {
   }
   if (losses.empty()) return {};
   return fmt::format("Deleted, because the snapshot lacks them: {}.", fmt::join(losses, ", "));
+}
+
+void ChangedNodeAcls::see(std::string_view key, std::string_view row) {
+  if (static_cast<Table>(key.front()) != Table::znodes) return;
+  const auto node = zookeeper::find_node_at(present_, key.substr(1));
+  if (node && !node->acl.empty() && node->acl != decode_row<zookeeper::NodeRow>(row).acl)
+    locators_.emplace(key.substr(1));
+}
+
+void ChangedNodeAcls::add_note(std::vector<std::string>& notes) const {
+  if (locators_.empty()) return;
+  // A locator does not yield its path, so the tree is walked.
+  std::vector<std::string> paths;
+  visit_part(present_, {api::KeyspaceId::zookeeper, "/"}, {}, [&](PartEntry node) {
+    if (locators_.contains(zookeeper::locator_of(node.key))) paths.push_back(std::move(node.key));
+    return paths.size() < locators_.size();
+  });
+  notes.push_back(
+      fmt::format("ZooKeeper nodes whose ACL changes ({}): {}.", paths.size(), some_of(paths)));
 }
 
 bool uses_other_protocols(const ReadRows& present) {

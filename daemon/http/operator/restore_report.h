@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,6 +27,20 @@ class LostKeys {
  private:
   const ReadRows& present_;
   std::map<Table, std::uint64_t> shared_;
+};
+
+/// Finds the protected znodes of the present state that have another ACL in a snapshot.
+class ChangedNodeAcls {
+ public:
+  explicit ChangedNodeAcls(const ReadRows& present) : present_(present) {}
+
+  /// Call it with each row of the snapshot.
+  void see(std::string_view key, std::string_view row);
+  void add_note(std::vector<std::string>& notes) const;
+
+ private:
+  const ReadRows& present_;
+  std::set<std::string> locators_;
 };
 
 /// Whether the state has anything that a file in Consul's format cannot hold.

@@ -73,7 +73,9 @@ struct SnapshotUpload::Work {
                     const std::string& new_path) {
     const bool is_consul_format = arrived.rules.is_consul_format;
     LostKeys lost(present);
-    const auto see = [&](std::string_view key) {
+    ChangedNodeAcls acls(present);
+    const auto see = [&](std::string_view key, std::string_view row) {
+      acls.see(key, row);
       if (is_dry_run) lost.see(key);
     };
     CONCLAVE_TRY_ASSIGN(SnapshotSurvey survey,
@@ -89,6 +91,7 @@ struct SnapshotUpload::Work {
                     .notes = std::move(access.notes)};
     arrived.grace_note = describe_grace(survey.grace_times);
     arrived.needs_rules = is_consul_format && uses_other_protocols(present);
+    acls.add_note(arrived.plan.notes);
     note_other_protocols(survey, present, is_consul_format, arrived.plan.notes);
     note_losses(survey, access.rows, seal.get(), arrived.plan.notes);
     if (consul && !consul->dropped_tokens().empty()) {

@@ -175,7 +175,9 @@ PartEntries list_part(const ReadRows& rows, const StatePart& part, std::string_v
   std::size_t bytes = 0;
   visit_part(rows, part, after, [&](PartEntry entry) {
     bytes += entry.key.size() + entry.content.value.size();
-    entry.digest = digest_of(std::exchange(entry.content, {}));
+    entry.digest = digest_of(entry.content);
+    entry.content = {.acl = std::move(entry.content.acl)};
+    for (const zookeeper::Acl& one : entry.content.acl) bytes += one.id.size();
     list.entries.push_back(std::move(entry));
     return list.entries.size() < listed_entries_max && bytes < listed_bytes_max;
   });

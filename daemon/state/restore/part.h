@@ -44,7 +44,7 @@ Result<void> check_part(const StatePart& part);
 void visit_part(const ReadRows& rows, const StatePart& part, std::string_view after,
                 FunctionRef<bool(PartEntry)> visit);
 std::string digest_of(const PartContent& content);
-/// The next entries, with digests in the place of their contents; none after the last.
+/// The next entries, with digests and ACLs in the place of their contents; none after the last.
 PartEntries list_part(const ReadRows& rows, const StatePart& part, std::string_view after);
 
 /// The command that makes all of these writes, or none if a key has another version.

@@ -1,13 +1,17 @@
 """Restoring a part of one keyspace, and a file whose format holds only one."""
 
 import base64
+import os
+import pty
 import random
+import subprocess
 import unittest
 
 import zookeeper_wire as wire
 from all_protocols import AllProtocols
-from backed_up import moment
+from backed_up import DEADLINE_S, moment
 from etcd_client import code_of, prefix
+from server_process import binary
 
 
 class Part(AllProtocols):
@@ -111,6 +115,41 @@ class Part(AllProtocols):
             self.restore_file("-keyspace", "zookeeper", "-prefix", "/any")
             self.assertEqual(self.tree(client, "/any"), wanted)
 
+    def test_a_matching_node_brings_its_parents_and_a_changed_acl_is_named(self):
+        client = self.zookeeper()
+        for path in ("/app", "/app/n-open", "/app/q", "/app/q/n-1"):
+            client.create(path)
+        self.save()
+        client.delete("/app/q/n-1")
+        client.delete("/app/q")
+        client.delete("/app/n-open")
+        client.create("/app/n-open", acl=[(1, "world", "anyone")])
+        self.assertIn("whose ACL changes (1): /app/n-open.", self.restore_file("-dry-run"))
+        self.assertIn("The ACL of /app/n-open changes",
+                      self.restore_file("-keyspace", "zookeeper", "-match", "n-"))
+        self.assertIn("/app/q/n-1", self.tree(client, "/app"))
+
+    def test_a_key_that_changes_meanwhile_does_not_hold_up_the_others(self):
+        keys = [f"app/{n}" for n in range(9)]
+        for key in keys:
+            self.write(key, "then")
+        self.save()
+        self.must("DELETE", "/v1/kv/app/?recurse")
+        # On a terminal, the command waits between the comparison and the writes.
+        keyboard, terminal = pty.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        with subprocess.Popen([binary(), "snapshot", "restore", "-keyspace", "kv", "-http-addr",
+                               f"127.0.0.1:{self.server.http_port}", self.file], text=True,
+                              stdin=terminal, stdout=terminal, stderr=subprocess.PIPE) as command:
+            shown = b""
+            while b"To create: 9" not in shown:
+                shown += os.read(keyboard, 4096)
+            self.write("app/4", "now")
+            os.write(keyboard, b"restore\n")
+            self.assertIn("left as they are: app/4.", command.communicate(timeout=DEADLINE_S)[1])
+        self.assertEqual([self.read(key) for key in keys], ["then"] * 4 + ["now"] + ["then"] * 4)
+
     def test_mistakes_change_nothing(self):
         self.write("app/key", "then")
         self.save("-format=consul")
@@ -120,6 +159,9 @@ class Part(AllProtocols):
                              (("-keyspace", "consul"), "is no keyspace"),
                              (("-keyspace", "kv", "-match", "("), "not a regular expression"),
                              (("-keyspace", "zookeeper", "-prefix", "solr"), "not the path"),
+                             (("-keyspace", "kv", "-prefix", "app/", "-as="), "-as is empty"),
+                             (("-keyspace", "kv", "-prefix", "app/", "-as", "b"), "with a slash"),
+                             (("-keyspace", "zookeeper", "-as", "/zookeeper/x"), "reserved"),
                              (("-keyspace", "kv", "-prefix", "ap/"), "has nothing in that part"),
                              (("-keyspace", "etcd"), "has nothing in that part")):
             self.assertIn(error, self.restore_file(*flags, code=1))

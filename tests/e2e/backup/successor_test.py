@@ -95,6 +95,12 @@ class Succession(unittest.TestCase):
 
         lost.members[0].kill()
         successor, server = self.new_cluster("successor")
+        failed = server.run("operator", "rebuild", "-successor", "-data-dir", server.data_dir,
+                            "-from", self.storage.destination)
+        self.assertNotEqual(failed.returncode, 0)
+        server.start(wait=False)
+        self.assertNotEqual(server.process.wait(DEADLINE_S), 0)
+        self.assertIn("has not finished", server.log())
         self.assertNotIn("missing", self.rebuild(server, "-successor"))
         self.start(successor)
         self.assertEqual(successor.call("GET", "/v1/kv/last", token="").status, 403)

@@ -90,6 +90,12 @@ Result<std::unique_ptr<ServerPart>> ServerPart::open(
     TlsPart& tls, std::function<void(const std::string&)> give_up) {
   Loop& main = jobs.loop();
   Metrics& metrics = jobs.metrics();
+  if (path_exists(unfinished_rebuild_path(identity.data_dir))) {
+    return fail(ErrorCode::exists,
+                fmt::format("the rebuild of {} has not finished: run `conclave operator rebuild` "
+                            "again, or empty the directory to start a new cluster",
+                            identity.data_dir));
+  }
   if (rebuild_was_interrupted(identity.data_dir)) {
     return fail(ErrorCode::exists,
                 fmt::format("a recovery of {} was interrupted: run `conclave operator recover "
