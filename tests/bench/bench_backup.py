@@ -10,7 +10,7 @@ import subprocess
 import sys
 import time
 
-import bench_backup_changes
+from backup import distant_changes
 from bench_join import CONNECTIONS, WriteLoad
 from bench_measure import Bench, say
 from bench_servers import WORK, Conclave, request
@@ -90,9 +90,9 @@ def measure(bench, ensemble, megabytes, phase_s):
         subprocess.run(["openssl", *words.split()], cwd=WORK, capture_output=True, check=True)
     conclave(ensemble, "operator", "feature-level", "-raise")
     say("six hours of changes")
-    pieces = bench_backup_changes.PIECES * min(megabytes, STATE_MEGABYTES) // STATE_MEGABYTES
+    pieces = distant_changes.PIECES * min(megabytes, STATE_MEGABYTES) // STATE_MEGABYTES
     bench.results.append(
-        bench_backup_changes.measure(lambda *words: conclave(ensemble, *words), pieces))
+        distant_changes.measure(lambda *words: conclave(ensemble, *words), pieces))
     fill(ensemble, megabytes)
     # The small keys are created here, and the disk gets time to write the large ones.
     load = WriteLoad(bench, ensemble)
@@ -127,8 +127,8 @@ def show(results, restore):
           f"{restore['stored_bytes'] / 2**20:.0f} MiB; restoring it and the changes after it took "
           f"{restore['seconds']:.1f} s")
     changes = next(one for one in results if one["workload"] == "changes")
-    print(f"{changes['writes']} writes in {changes['pieces']} pieces, from a bucket 50 ms away, took "
-          f"{changes['seconds']:.1f} s on {changes['connections']} connections")
+    print(f"{changes['writes']} writes in {changes['pieces']} pieces, from a bucket 50 ms away, "
+          f"took {changes['seconds']:.1f} s on {changes['connections']} connections")
 
 
 def run(arguments):

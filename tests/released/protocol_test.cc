@@ -91,7 +91,10 @@ void unset_later(daemon::Command& command) {
   command.lock.clear();
   command.fence = 0;
 }
-void unset_later(daemon::Restore& restore) { restore.revision_floor = 0; }
+void unset_later(daemon::Restore& restore) {
+  restore.revision_floor = 0;
+  restore.rules.reset();
+}
 void unset_later(api::ClusterSecurity& security) {
   security.rotation = {};
   security.next_sealed_key = {};
@@ -107,8 +110,11 @@ void unset_later(daemon::ProposeAnswers& all) {
   all.has_reasons = false;
   for (daemon::ProposeAnswer& answer : all.answers) answer.reason = Reason::none;
 }
-/// A server sends its pace only to agents of release 0.4.0 or later.
-void unset_later(daemon::LeaseReply& reply) { reply.lease = reply.renew_in = {}; }
+/// A server sends its pace and its last restore only to agents of release 0.4.0 or later.
+void unset_later(daemon::LeaseReply& reply) {
+  reply.lease = reply.renew_in = {};
+  reply.restored_at = 0;
+}
 void unset_later(api::AclToken& token) { token.copied_from.clear(); }
 void unset_later(api::AclPolicy& policy) { policy.copied_from.clear(); }
 void unset_later(api::AclRole& role) { role.copied_from.clear(); }

@@ -9,7 +9,7 @@
                                       TTL, history), `shelves` (prefix retention, a token bucket,
                                       a fenced write), `trails` (version chains, the changes of
                                       an instance whose node is gone), `versions` (catalog
-                                      history) or `calendar` (a restore, then a job with calendar periods)
+                                      history) or `calendar` (a restore, and a calendar job)
 
 The archived server was killed with entries in its log, so a check also replays that release's log.
 """
@@ -281,7 +281,7 @@ def run_jobs(server):
 
 
 def run_calendar_job(server):
-    server.change("PUT", "/v1/snapshot?grace=1m", server.get("/v1/snapshot").body)
+    server.change("PUT", "/v1/snapshot?grace=0s", server.get("/v1/snapshot").body)
     begin = "/v1/once/invoices?per=month&zone=Europe/Berlin&offset=4h&host=web-1&label=cron&retry"
     for exit_code in (1, 0):
         fence = server.change("PUT", begin).json()

@@ -11,7 +11,11 @@ conclave_process_test(NAME backup_settings SCRIPT settings_test.py ISOLATED TIME
   ENVIRONMENT "${path}")
 conclave_process_test(NAME backup_storage_faults SCRIPT storage_faults_test.py ISOLATED TIMEOUT 600
   COST 100 ENVIRONMENT "${path}")
-foreach(name harm part proof successor)
-  conclave_process_test(NAME backup_${name} SCRIPT ${name}_test.py ISOLATED TIMEOUT 600 COST 60
-    ENVIRONMENT "${path}")
-endforeach()
+conclave_process_test(NAME backup_harm SCRIPT harm_test.py ISOLATED TIMEOUT 600 COST 60
+  ENVIRONMENT "${path}")
+conclave_process_test(NAME backup_part SCRIPT part_test.py ISOLATED TIMEOUT 600 COST 60
+  ENVIRONMENT "${path}")
+conclave_process_test(NAME backup_proof SCRIPT proof_test.py ISOLATED TIMEOUT 600 COST 60
+  ENVIRONMENT "${path}")
+conclave_process_test(NAME backup_successor SCRIPT successor_test.py ISOLATED TIMEOUT 600 COST 60
+  ENVIRONMENT "${path}")

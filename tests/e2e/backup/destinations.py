@@ -179,7 +179,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         service.peers.add(self.client_address)
         if self.command == "PUT":
             service.upload_settings.add(tuple(self.headers.get(f"x-amz-{name}") for name in (
-                "server-side-encryption", "server-side-encryption-aws-kms-key-id", "storage-class")))
+                "server-side-encryption", "server-side-encryption-aws-kms-key-id",
+                "storage-class")))
         name = urllib.parse.unquote(target.path).removeprefix(f"/{BUCKET}/site/")
         query = dict(urllib.parse.parse_qsl(target.query, keep_blank_values=True))
         answer = service.answer(self.command, name, query, body) if len(body) == length else None

@@ -64,8 +64,8 @@ class Part(AllProtocols):
         self.wait_for_shipment()
         watch = self.etcd.watch(key="/registry/namespaces/shop")
         self.addCleanup(watch.close)
-        self.conclave("backup", "restore", "-to", then, "-keyspace", "etcd", "-prefix", "/registry/",
-                      "-match", "/shop(/|$)")
+        self.conclave("backup", "restore", "-to", then, "-keyspace", "etcd",
+                      "-prefix", "/registry/", "-match", "/shop(/|$)")
         self.assertEqual(self.etcd_keys("/registry/"), {
             **wanted, "/registry/pods/shopping/a": "now", "/registry/events/shop/e": "leased"})
         events = self.soon(lambda: watch.read().get("events"), "the watcher sees nothing")

@@ -86,7 +86,8 @@ class Proof(BackupTest):
         self.assertEqual(storage.upload_settings, {("aws:kms", "alias/backups", "STANDARD_IA")})
         key = self.scratch / "key.json"
         key.write_text(json.dumps({"Version": 1, "AccessKeyId": "PROFILE", "SecretAccessKey": "x"}))
-        (self.scratch / "config").write_text(f"[profile backup]\ncredential_process = cat '{key}'\n")
+        (self.scratch / "config").write_text(
+            f"[profile backup]\ncredential_process = cat '{key}'\n")
         done = self.server.run("backup", "verify", "-from", storage.destination, environment={
             "AWS_ACCESS_KEY_ID": "", "AWS_PROFILE": "backup",
             "AWS_CONFIG_FILE": str(self.scratch / "config")})

@@ -77,8 +77,9 @@ class Succession(unittest.TestCase):
         self.world.link("dc2", "dc1", "-accept-clashes")
         token = lost.new_token("solr", 'znode_prefix "/" { policy = "write" }')
         (self.scratch / "password").write_text("secret")
-        lost.operate("zookeeper", "identity", "set", "-password-file", str(self.scratch / "password"),
-                     "-accessor-id", token["AccessorID"], "digest:solr")
+        lost.operate("zookeeper", "identity", "set", "-password-file",
+                     str(self.scratch / "password"), "-accessor-id", token["AccessorID"],
+                     "digest:solr")
         _, public = make_key(self.scratch / "backup")
         lost.operate("backup", "schedule", "-to", self.storage.destination, "-public-key", public,
                      "-ship-interval", "2s")

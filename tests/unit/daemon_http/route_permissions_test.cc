@@ -195,8 +195,8 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
       {put_it, "/v1/operator/backup", "/v1/operator/backup", "---- ", "{}"},
       {delete_it, "/v1/operator/backup", "/v1/operator/backup", "---- "},
       {post_it, "/v1/operator/confirm-recovery", "/v1/operator/confirm-recovery", "---- "},
-      {get_it, "/v1/internal/restore-part/", "/v1/internal/restore-part/kv", "---- "},
-      {put_it, "/v1/internal/restore-part/", "/v1/internal/restore-part/kv", "---- "},
+      {get_it, "/v1/internal/restore-part/:", "/v1/internal/restore-part/kv", "---- "},
+      {put_it, "/v1/internal/restore-part/:", "/v1/internal/restore-part/kv", "---- "},
       {post_it, "/v1/operator/backup/snapshot", "/v1/operator/backup/snapshot", "---- "},
       // The fixture has no other datacenters: tests/e2e/datacenters has the rest.
       {get_it, "/v1/datacenters/service/:", "", "     "},

@@ -168,9 +168,9 @@ TEST_F(RestoreTest, what_cannot_be_understood_is_refused) {
   rows.erase(
       "\x10"
       "bad");
-  rows.put("\xf0", "of a table that nobody knows");
+  rows.put("\xfd", "of a table that nobody knows");
   EXPECT_FALSE(restored({}));
-  rows.erase("\xf0");
+  rows.erase("\xfd");
   EXPECT_TRUE(restored({}));
   Meta meta = read_meta(rows);
   meta.feature_level = 99;

@@ -14,7 +14,7 @@ import subprocess
 import sys
 import time
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "e2e" / "backup"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "e2e" / "backup"))
 import destinations
 from bench_servers import WORK
 
@@ -54,7 +54,8 @@ def piece(cluster, after, until):
     changes = (change(index + 1, int(until * 1e9)) for index in range(after, through))
     stored = subprocess.run(
         ["openssl", "cms", "-encrypt", "-binary", "-outform", "DER", "-aes-256-gcm", "-keyid",
-         "-recip", "backup.crt", "-keyopt", "rsa_padding_mode:oaep", "-keyopt", "rsa_oaep_md:sha256"],
+         "-recip", "backup.crt", "-keyopt", "rsa_padding_mode:oaep",
+         "-keyopt", "rsa_oaep_md:sha256"],
         input=gzip.compress(b"CNCLCHNG\x01\0\0\0" + b"".join(changes), 1), cwd=WORK,
         capture_output=True, check=True).stdout
     moment = f"{datetime.datetime.fromtimestamp(until, datetime.UTC):%Y%m%dT%H%M%S}.000Z"
