@@ -14,7 +14,8 @@ REGISTERS = prefix("register/")
 MANY = prefix("many/")
 LEASE_TTL_S = 2
 LULL_S = 3
-RESTORE_JUMP = 2**40
+# A restore raises the revision by the microseconds since the last one, less the writes since.
+RESTORE_JUMP = 10_000
 # After these, a write may or may not have happened.
 UNKNOWN_OUTCOMES = ("UNAVAILABLE", "DEADLINE_EXCEEDED")
 

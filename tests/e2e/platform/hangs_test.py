@@ -93,6 +93,8 @@ class Hangs(PlatformTest):
         wait_until(lambda: server.hung_calls(server.mount))
         self.assertEqual(schedule(server.home / "good"), "")
         complaint = f"the storage at {server.mount} does not answer"
+        self.assertIn("The schedule stays as it was", schedule(server.mount))
+        server.run("backup", "stop").check_returncode()
         self.assertIn(complaint, schedule(server.mount))
         wait_until(lambda: complaint in " ".join(server.run("doctor").stdout.split()))
         self.assert_carries_on(server)

@@ -11,7 +11,8 @@ from violations import require
 
 CALL_TIMEOUT_S = 5
 LEASE_TTL_S = 300
-RESTORE_JUMP = 2**40
+# A restore raises the revision by the microseconds since the last one. No run writes as often.
+RESTORE_JUMP = 500_000
 REFUSALS = ("PERMISSION_DENIED", "UNAUTHENTICATED")
 
 
@@ -82,7 +83,7 @@ class EtcdKeyspace(Workload):
 
         self.turn += 1
         response = self.retry(next_response)
-        if now - since >= RESTORE_JUMP // 2:
+        if now - since >= RESTORE_JUMP:
             assert response.get("compact_revision"), f"a watch survives a restore: {response}"
         else:
             assert response.get("events") == [{"kv": kv}], f"a watch gets {response}, not {kv}"
