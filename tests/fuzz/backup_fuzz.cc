@@ -6,6 +6,7 @@
 #include <chrono>
 #include <ranges>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -26,8 +27,8 @@ void check_manifest(std::string_view bytes) {
   if (!json) return;
   Manifest manifest;
   ClusterSecrets secrets;
-  static_cast<void>(api::read_json(*json, manifest));
-  static_cast<void>(api::read_json(*json, secrets));
+  std::ignore = api::read_json(*json, manifest);
+  std::ignore = api::read_json(*json, secrets);
 }
 
 void check_names(std::string_view bytes) {

@@ -183,8 +183,8 @@ Result<std::optional<StatePart>> chosen_part(const ParsedFlags& flags) {
     if (flags.value(name) == "") return refuse(fmt::format("-{} is empty", name));
   }
   CONCLAVE_TRY_ASSIGN(const auto keyspace, daemon::parse_keyspace(flags.text("keyspace")));
-  const StatePart part{
-      keyspace, flags.value("prefix").value_or(keyspace == api::KeyspaceId::zookeeper ? "/" : "")};
+  StatePart part{keyspace,
+                 flags.value("prefix").value_or(keyspace == api::KeyspaceId::zookeeper ? "/" : "")};
   CONCLAVE_TRY(daemon::check_part(part));
   const StatePart target = target_of(flags, part);
   CONCLAVE_TRY(daemon::check_part(target));
