@@ -84,7 +84,7 @@ class BackupRunner {
   Task<Result<void>> make_snapshot(SharedAssignment assignment);
   bool has_restore_rules() const;
   ClusterSecrets secrets_of(const api::BackupState& state) const;
-  // self_test.cc
+  // test_build.cc
   bool is_test_due(const Assignment& assignment) const;
   Task<Result<void>> test_latest(SharedAssignment assignment);
 
