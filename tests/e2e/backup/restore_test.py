@@ -185,14 +185,19 @@ class Destination(BackupTest):
         self.restore(self.directory, "-dry-run", "-to", forgotten, code=1)
         self.restore(self.directory, "-dry-run", "-to", kept)
 
-        self.schedule(self.directory, Interval="1s", MaxAge="1s")
+        self.schedule_each_second(MaxAge="1s")
         self.soon(lambda: only not in snapshots_in(self.directory), "old snapshots stay")
         self.write("n", "last")
         self.stop_backups()
         self.assert_restores(self.directory, "n", "last")  # The newest is never too old.
 
+    def schedule_each_second(self, **settings):
+        """Does not wait: the report is refreshed as often, so it may always show one under way."""
+        self.must("PUT", BACKUP, {"Destination": self.directory.destination, "Interval": "1s",
+                                  "ShipInterval": "100ms", **settings})
+
     def test_snapshots_follow_the_interval(self):
-        self.schedule(self.directory, Interval="1s")
+        self.schedule_each_second()
         self.soon(lambda: len(snapshots_in(self.directory)) >= 3, "no snapshots follow")
         self.soon(lambda: self.metrics()["size_bytes"] > 0, "the metrics show no snapshot")
         report, metrics = self.report(), self.metrics()
