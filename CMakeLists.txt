@@ -20,11 +20,12 @@ foreach(folder
     api/model api/etcd api/zookeeper api/codec api/formats/msgpack api/query api/formats/hcl api/acl
     api/http
     api/http2 api/grpc api/audit api/admission api/rest api/ui api/rpc api/locks
-    api/formats/archive api/cloud/aws api/cloud/object_store
+    api/formats/archive api/formats/etcd api/cloud/aws api/cloud/object_store
     daemon/command daemon/store daemon/tables daemon/state daemon/quota
     daemon/zookeeper/connection daemon/read
     daemon/snapshot daemon/consul_snapshot daemon/replica daemon/request daemon/expiry
     daemon/members daemon/security daemon/stream daemon/locks daemon/acl daemon/etcd/service
+    daemon/etcd/snapshot
     daemon/federation daemon/etcd/server daemon/zookeeper/service daemon/zookeeper/server
     daemon/backup daemon/verification daemon/trends daemon/clients daemon/space
     daemon/problems

@@ -1,0 +1,56 @@
+#pragma once
+
+/// Writes a bbolt file (bolt.h) from sorted keys. It keeps one leaf of each bucket in memory, and
+/// the first key of every other leaf.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/core/result.h"
+
+namespace conclave::api::bolt {
+
+class Writer {
+ public:
+  /// Takes whole pages. They come in ascending order, but the first ones come last.
+  using Sink = std::function<Result<void>(std::uint64_t offset, std::string_view bytes)>;
+  explicit Writer(Sink sink) : sink_(std::move(sink)) {}
+
+  void add_bucket(std::string_view name) { buckets_[std::string(name)]; }
+  /// Requires: the key is above all earlier ones of its bucket.
+  Result<void> put(std::string_view bucket, std::string key, std::string value);
+  /// Returns the size of the file.
+  Result<std::uint64_t> finish();
+
+ private:
+  struct Element {
+    std::string key;
+    std::string value = {};
+    std::uint64_t child = 0;  ///< In a branch.
+  };
+  struct Tree {
+    std::vector<Element> leaf;
+    std::size_t leaf_bytes = 0;
+    std::vector<Element> leaves;  ///< Those that were written.
+    std::uint32_t flags = 0;      ///< Of its elements.
+  };
+
+  Result<void> add(Tree& tree, Element element);
+  Result<void> end_leaf(Tree& tree);
+  /// Returns the root's page.
+  Result<std::uint64_t> end_tree(Tree& tree);
+  /// Returns the element by which a branch points to the page.
+  Result<Element> write_page(std::uint32_t kind, std::uint32_t flags,
+                             const std::vector<Element>& elements);
+
+  Sink sink_;
+  std::map<std::string, Tree> buckets_;
+  std::uint64_t next_page_ = 3;  ///< After the meta pages and an empty freelist.
+};
+
+}  // namespace conclave::api::bolt

@@ -1,0 +1,30 @@
+#pragma once
+
+/// Writes a database that `etcdutl snapshot restore` takes once its SHA-256 is appended.
+
+#include <cstdint>
+#include <utility>
+
+#include "api/formats/etcd/bolt_writer.h"
+#include "api/formats/etcd/schema.h"
+#include "base/core/result.h"
+
+namespace conclave::api::etcd {
+
+class SnapshotWriter {
+ public:
+  explicit SnapshotWriter(bolt::Writer::Sink sink) : file_(std::move(sink)) {}
+
+  /// In the order of revisions. Version 0 is a deletion.
+  Result<void> add(const KeyValueView& kv);
+  /// Returns the size of the file. etcd takes its revision from the last version or the last
+  /// compaction, so if both are below `facts.revision`, the history counts as compacted.
+  Result<std::uint64_t> finish(const SnapshotFacts& facts);
+
+ private:
+  bolt::Writer file_;
+  std::int64_t revision_ = 1;
+  std::uint64_t next_sub_ = 0;
+};
+
+}  // namespace conclave::api::etcd

@@ -1,0 +1,17 @@
+#pragma once
+
+/// Finds the writes that only etcd's write-ahead log has. etcd commits its database every 100 ms,
+/// so after a crash the database lacks the last ones.
+
+#include <cstdint>
+#include <set>
+#include <string_view>
+
+namespace conclave::api::etcd {
+
+/// Reads one file of the log, up to its first record that is not whole. Adds the indexes above
+/// `applied_index` of the entries that may change keys, and removes those that the file overwrites.
+void find_later_writes(std::string_view wal, std::uint64_t applied_index,
+                       std::set<std::uint64_t>& indexes);
+
+}  // namespace conclave::api::etcd
