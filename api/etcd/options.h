@@ -22,6 +22,9 @@ struct Options {
   std::int64_t retained_revisions = 0;
   std::int64_t history_bytes_max = 1 << 30;
 
+  /// What `etcdctl snapshot save` gets: "conclave", a backup of everything, or "etcd".
+  std::string snapshot_format = "conclave";
+
   /// Client certificates identify clients: the port has a CA of its own.
   bool trusts_certificates = false;
   /// The HTTP API is restricted in a way that this port is not. Then it has no methods that act on

@@ -28,7 +28,8 @@ constexpr OverviewLine other_families[] = {
     {"Coordination", "elect, once, limit, queue, event"},
     {"Diagnosis", "why, top, monitor, debug, info, rtt, version"},
     {"This agent", "join, leave, reload, maint, validate"},
-    {"Operations", "operator, backup, snapshot, import, mirror, force-leave"},
+    {"Operations", "operator, backup, snapshot, mirror, force-leave"},
+    {"Moving", "import, export, convert"},
     {"Security", "cluster, acl, login, logout, tls, keygen, keyring, zookeeper"},
 };
 

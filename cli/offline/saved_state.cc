@@ -36,19 +36,33 @@ Result<void> feed_file(const Descriptor& file, const std::string& name, auto& re
   }
 }
 
-}  // namespace
-
-Result<SavedState> unpack_snapshot(const std::string& path) {
-  CONCLAVE_TRY_ASSIGN(const Descriptor archive, open_file(path, O_RDONLY));
+Result<SavedState> unpack(const std::function<Result<void>(api::ArchiveReader&)>& feed) {
   SavedState state;
   CONCLAVE_TRY_ASSIGN(state.file, temporary_file());
   api::ArchiveReader reader({}, [&state](std::string_view bytes) {
     return write_all(state.file.get(), bytes, "the unpacked state");
   });
-  CONCLAVE_TRY(feed_file(archive, path, reader));
+  CONCLAVE_TRY(feed(reader));
   CONCLAVE_TRY_ASSIGN(state.meta, reader.finish());
   if (::lseek(state.file.get(), 0, SEEK_SET) != 0) return fail_errno("seek", "state.bin", errno);
   return state;
+}
+
+}  // namespace
+
+Result<SavedState> unpack_snapshot(const std::string& path) {
+  CONCLAVE_TRY_ASSIGN(const Descriptor archive, open_file(path, O_RDONLY));
+  return unpack([&](api::ArchiveReader& reader) { return feed_file(archive, path, reader); });
+}
+
+Result<SavedState> download_snapshot(const AgentClient& client) {
+  return unpack([&](api::ArchiveReader& reader) -> Result<void> {
+    const auto sink = [&](std::string_view bytes) { return reader.feed(bytes); };
+    CONCLAVE_TRY_ASSIGN(const api::ClientResponse response,
+                        client.transfer("GET", "/v1/snapshot", {.sink = sink}));
+    if (response.status != 200) return std::unexpected(unexpected_response(response));
+    return {};
+  });
 }
 
 Result<bool> is_consul_state(const Descriptor& file) {

@@ -9,10 +9,7 @@
 #include <variant>
 
 #include "api/audit/entry.h"
-#include "api/formats/archive/archive_reader.h"
-#include "base/core/hash.h"
 #include "base/core/host_port.h"
-#include "daemon/backup/snapshot_archive.h"
 #include "daemon/etcd/service/authorization.h"
 #include "daemon/etcd/service/reading.h"
 #include "daemon/etcd/service/status.h"
@@ -137,35 +134,6 @@ Task<GrpcResult<HeaderResponse>> defragment(Call* call, EmptyMessage) {
   const Result<void> done = co_await call->services.shrinker.shrink_here();
   if (!done) co_return api::fail_call(GrpcCode::failed_precondition, done.error().message);
   co_return HeaderResponse{keyspace->header()};
-}
-
-Task<GrpcResult<void>> send_snapshot(Call* call, EmptyMessage) {
-  CONCLAVE_CO_TRY(
-      co_await authorize_cluster_operation(call->keyspace(), &call->client, api::Resource::acl));
-  CONCLAVE_CO_TRY(co_await await_leader(call->keyspace(), &call->client));
-  const auto archive = co_await save_archive(&call->services.snapshots, &call->services.cluster,
-                                             false, call->client.began);
-  if (!archive) co_return std::unexpected(operation_status(archive.error()));
-  co_await finish_audit(call, {});
-  Sha256 digest;
-  // The size is not known in advance. Clients look only at whether anything remains.
-  SnapshotResponse part{.header = call->keyspace()->header(),
-                        .remaining_bytes = api::etcd_digest_bytes,
-                        .version = std::string(api_version)};
-  for (std::uint64_t size = 0; part.remaining_bytes != 0; size += part.blob.size()) {
-    if (auto room = co_await await_room(call); !room) co_return room;
-    Result<std::string> piece = archive->writer->next();
-    if (!piece) co_return std::unexpected(status_of(piece.error()));
-    const bool is_last = piece->empty();
-    part.blob = is_last ? std::string(-size % api::etcd_block_bytes, '\0') : std::move(*piece);
-    digest.add(part.blob);
-    if (is_last) {
-      part.blob += digest.finish();
-      part.remaining_bytes = 0;
-    }
-    call->grpc.send(part);
-  }
-  co_return GrpcResult<void>();
 }
 
 }  // namespace conclave::daemon::etcd

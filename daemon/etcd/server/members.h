@@ -18,7 +18,5 @@ Task<GrpcResult<MembersResponse>> promote_member(Call* call, MemberId request);
 Task<GrpcResult<HeaderResponse>> move_leader(Call* call, MoveLeaderRequest request);
 /// Shrinks the file of this server, and responds when that is done.
 Task<GrpcResult<HeaderResponse>> defragment(Call* call, EmptyMessage request);
-/// Streams Conclave's own backup, with the trailer that `etcdctl snapshot save` checks.
-Task<GrpcResult<void>> send_snapshot(Call* call, EmptyMessage request);
 
 }  // namespace conclave::daemon::etcd

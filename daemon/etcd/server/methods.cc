@@ -10,7 +10,9 @@
 #include "daemon/etcd/server/keep_alive.h"
 #include "daemon/etcd/server/members.h"
 #include "daemon/etcd/server/probes.h"
+#include "daemon/etcd/server/snapshots.h"
 #include "daemon/etcd/server/watch_stream.h"
+#include "daemon/etcd/service/import_status.h"
 #include "daemon/etcd/service/kv.h"
 #include "daemon/etcd/service/leases.h"
 #include "daemon/etcd/service/status.h"
@@ -199,6 +201,8 @@ constexpr Method method_table[] = {
 
     // Its requests carry what a client of the source could write, and a little more.
     {import_path, "", with_request<import_keys>, Urgency::write, false},
+    {import_status_path, "", with_request<import_status>, Urgency::read, false},
+    {export_path, "", with_request<send_export>, Urgency::bulk, false, Shape::server_stream},
 };
 
 }  // namespace

@@ -21,6 +21,9 @@ constexpr KeyRule etcd_keys[] = {
      "maximum operations in a transaction", Range{1, 4096}},
     {"etcd.progress_notify_interval", CONCLAVE_FIELD(etcd.progress_interval),
      "time between progress notifications to quiet watches", Range{100ms, 24h}},
+    {"etcd.snapshot_format", CONCLAVE_FIELD(etcd.snapshot_format),
+     "what `etcdctl snapshot save` gives: `conclave`, a backup of everything, or `etcd`, this "
+     "keyspace in etcd's format"},
 };
 
 Result<void> settle_etcd(Settings& settings, AgentConfig& config) {
@@ -28,6 +31,8 @@ Result<void> settle_etcd(Settings& settings, AgentConfig& config) {
   if (!url.empty() && !url.starts_with("http://") && !url.starts_with("https://")) {
     return refuse(settings.place_of("etcd.advertise_url") + " must begin with http:// or https://");
   }
+  if (config.etcd.snapshot_format != "conclave" && config.etcd.snapshot_format != "etcd")
+    return refuse(settings.place_of("etcd.snapshot_format") + " must be conclave or etcd");
   if (config.ports.etcd <= 0) return {};
   if (!config.server) {
     return refuse(settings.place_of("ports.etcd") +
