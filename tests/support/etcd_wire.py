@@ -104,6 +104,7 @@ MESSAGES = {
     "LeaderReply": "1 header Header, 2 kv KeyValue",
     "Proclaim": "1 leader LeaderKey, 2 value bytes",
     "Resign": "1 leader LeaderKey",
+    "Import": "1 source uint, 2 revision int, 4 kvs KeyValue*",
     "HealthCheck": "1 service string",
     "HealthReply": "1 status Serving",
 }
@@ -141,6 +142,8 @@ SERVICES = {
     "v3electionpb.Election":
         "Campaign Campaign CampaignReply, Proclaim Proclaim OnlyHeader, "
         "Leader Election LeaderReply, Observe Election LeaderReply, Resign Resign OnlyHeader",
+    "conclave.Etcd":
+        "Import Import OnlyHeader",
     "grpc.health.v1.Health":
         "Check HealthCheck HealthReply",
 }

@@ -8,7 +8,6 @@
 #include "cli/commands/import/consul/import_catalog.h"
 #include "cli/commands/import/consul/import_keys.h"
 #include "cli/commands/import/consul/import_run.h"
-#include "cli/commands/import/etcd/etcd_store.h"
 #include "cli/commands/polling.h"
 
 namespace conclave::cli {
@@ -114,7 +113,6 @@ class Import {
 };
 
 Result<int> run(Terminal& terminal, Import& job, const std::string& from, bool once, bool dry_run) {
-  CONCLAVE_TRY(job.refuse_itself());
   CONCLAVE_TRY_ASSIGN(const std::uint64_t changes, job.copy());
   if (dry_run) {
     terminal.out << fmt::format("{} would be made. Nothing was written.\n",
@@ -160,8 +158,9 @@ Result<int> run_import(const Invocation& call) {
     return run_command(import_zookeeper_command, call.terminal, others);
   }
   if (flags.is_on("overwrite")) return complain(call.terminal, "-overwrite is only for ZooKeeper");
-  if (flags.is_on("finish") ||
-      (!call.arguments.empty() && is_etcd_address(call.arguments.front()))) {
+  const bool has_destination = call.arguments.size() == 2 && call.arguments.back().contains("://");
+  if (flags.is_on("finish") || flags.is_on("abort") || has_destination ||
+      (!call.arguments.empty() && names_etcd(call.arguments.front()))) {
     return import_from_etcd(call.terminal, flags);
   }
   if (call.arguments.size() != 1) {
@@ -181,6 +180,13 @@ Result<int> run_import(const Invocation& call) {
               call.client(),
               {.dry_run = dry_run, .allows_mass_deletion = flags.is_on("allow-mass-deletion")}},
              from, flags.text("prefix"));
+  const Result<void> is_other = job.refuse_itself();
+  if (!is_other && answers_as_etcd(call.terminal, flags, from))
+    return import_from_etcd(call.terminal, flags);
+  CONCLAVE_TRY(is_other);
+  for (const char* name : {"below", "no-history", "allow-open"}) {
+    if (flags.value(name)) return refuse(fmt::format("-{} is not for Consul", name));
+  }
   return run(call.terminal, job, from, flags.is_on("once"), dry_run);
 }
 
@@ -200,11 +206,14 @@ const DeclaredCommand import_command({
       $ conclave import -dry-run http://old-consul:8500
       $ conclave import http://old-consul:8500
 
-  With etcd://HOST:PORT (etcds:// for TLS), it copies an etcd with its revisions and leases to the
-  etcd port at DESTINATION [etcd://127.0.0.1:2379], which must be empty and refuses writes until the
-  import has finished. If DESTINATION is a real etcd, keys are copied once and get new revisions.
+  With etcd://HOST:PORT (etcds:// for TLS), it copies an etcd with its revisions, leases, users and
+  roles to the etcd port at DESTINATION [etcd://127.0.0.1:2379], which must be empty and refuses
+  writes until the import has finished. From etcd's snapshot or data directory, it also copies the
+  history. It first says what will not work. If DESTINATION is a real etcd, or with -below, keys are
+  copied once and get new revisions.
 
-      $ conclave import etcd://old-etcd:2379
+      $ conclave import -from-user root:PASSWORD etcd://old-etcd:2379
+      $ conclave import -dry-run snapshot.db
 
   With the word zookeeper, it reads a ZooKeeper server's files. `conclave import zookeeper -h` says
   more.
@@ -212,21 +221,26 @@ const DeclaredCommand import_command({
       $ conclave import zookeeper /var/lib/zookeeper
 
   Exit codes: 0 no differences, 2 differences found, 1 error.)",
-    .flags = {{"from-token", false, "token for the old cluster [the value of -token]"},
-              {"from-user", false, "NAME:PASSWORD for the old etcd [$CONCLAVE_IMPORT_FROM_USER]"},
-              {"from-ca-file", false, "CA of the old etcd [the value of -ca-file]"},
-              {"from-client-cert", false,
-               "client certificate for the old etcd [the value of -client-cert]"},
-              {"from-client-key", false, "its key [the value of -client-key]"},
-              {"user", false, "NAME:PASSWORD for the etcd DESTINATION [$CONCLAVE_IMPORT_USER]"},
-              {"finish", true,
-               "open the etcd port at ADDRESS with what an unfinished import has copied"},
-              {"prefix", false, "copy only keys with this prefix; not from etcd"},
-              {"once", true, "copy and compare once, without watching for changes"},
-              {"allow-mass-deletion", true,
-               "keep syncing even if more than half of the copied data is deleted"},
-              {"overwrite", true, "from ZooKeeper: replace nodes that clients have written"},
-              {"dry-run", true, "only count the changes, write nothing"}},
+    .flags =
+        {{"from-token", false, "token for the old cluster [the value of -token]"},
+         {"from-user", false, "NAME:PASSWORD for the old etcd [$CONCLAVE_IMPORT_FROM_USER]"},
+         {"from-ca-file", false, "CA of the old etcd [the value of -ca-file]"},
+         {"from-client-cert", false,
+          "client certificate for the old etcd [the value of -client-cert]"},
+         {"from-client-key", false, "its key [the value of -client-key]"},
+         {"user", false, "NAME:PASSWORD for the etcd DESTINATION [$CONCLAVE_IMPORT_USER]"},
+         {"finish", true,
+          "open the etcd port at ADDRESS with what an unfinished import has copied"},
+         {"abort", true, "delete what an unfinished import has copied to the etcd port at ADDRESS"},
+         {"below", false, "put etcd's keys below this prefix, or ZooKeeper's tree below this path"},
+         {"no-history", true, "copy only the last revision of etcd's file"},
+         {"allow-open", true, "import although the destination is more open than the old etcd"},
+         {"prefix", false, "copy only keys with this prefix; not from etcd"},
+         {"once", true, "copy and compare once, without watching for changes"},
+         {"allow-mass-deletion", true,
+          "keep syncing even if more than half of the copied data is deleted"},
+         {"overwrite", true, "from ZooKeeper: replace nodes that clients have written"},
+         {"dry-run", true, "only check and count, write nothing"}},
     .arguments = any_arguments,
     .error_prefix = "Error importing: ",
     .run = run_import,

@@ -10,6 +10,7 @@
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/etcd/versions.h"
 #include "daemon/tables/key.h"
+#include "daemon/tables/row.h"
 
 namespace conclave::daemon::etcd {
 namespace {
@@ -21,9 +22,19 @@ constexpr std::int64_t unknown_lease_ttl = 60;
 /// The feature level from which all servers store Summary::is_first_copy.
 constexpr std::uint64_t first_copy_level = 9;
 
+/// Whether an earlier run of this import has already copied a later deletion of the key.
+bool is_deleted_later(Writer& writer, const KeyValueView& kv) {
+  if (!writer.has_bounded_steps()) return false;
+  const auto tombstone = read_row<KeyHead>(writer.rows(), deleted_key(kv.key));
+  return tombstone && tombstone->latest.revision > writer.summary().revision &&
+         tombstone->latest.revision >= kv.mod_revision;
+}
+
 void import_version(Writer& writer, const KeyValueView& kv) {
   const auto before = writer.find(kv.key);
-  if (before ? before->latest.revision >= kv.mod_revision : kv.version == 0) return;
+  if (before ? before->latest.revision >= kv.mod_revision
+             : kv.version == 0 || is_deleted_later(writer, kv))
+    return;
   writer.write({kv.mod_revision, first_imported_sub + writer.summary().imported++}, kv, before);
 }
 
@@ -79,7 +90,8 @@ EtcdError apply_change(Writer& writer, const EtcdImport& copy, Outcome& outcome)
     if (summary.keys != 0 || summary.leases != 0) return EtcdError::import_not_empty;
     summary.import_source = request.source;
     summary.is_first_copy = feature_level(writer.rows()) >= first_copy_level;
-    publish(summary, summary.revision, true);
+    // A keyspace that was never written has no history of its own to hide.
+    if (!summary.is_first_copy || summary.revision > 1) publish(summary, summary.revision, true);
   }
   if (request.source != 0 && request.source != summary.import_source) return EtcdError::importing;
   summary.import_revision = std::max({summary.import_revision, request.revision, std::int64_t{1}});

@@ -11,6 +11,7 @@ conclave_process_test(NAME etcd_security SCRIPT security_test.py TIMEOUT 600)
 conclave_process_test(NAME etcd_stale_refusals SCRIPT stale_refusals_test.py TIMEOUT 600)
 conclave_process_test(NAME etcd_space SCRIPT space_test.py TIMEOUT 600)
 conclave_process_test(NAME etcd_import SCRIPT import_test.py TIMEOUT 600)
+conclave_process_test(NAME etcd_moving SCRIPT moving_test.py TIMEOUT 600)
 conclave_process_test(NAME etcd_port SCRIPT port_test.py TIMEOUT 600)
 conclave_process_test(NAME etcd_port_threads SCRIPT port_test.py TIMEOUT 600
   ENVIRONMENT CONCLAVE_FRONT_THREADS=2)

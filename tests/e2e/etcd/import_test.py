@@ -1,5 +1,7 @@
-"""`conclave import` between two etcd ports. Oracle: "Moving in from etcd" in docs/etcd.md."""
+"""`conclave import` between two etcd ports. Oracle: docs/moving-etcd.md."""
 
+import fcntl
+import os
 import signal
 import subprocess
 import tempfile
@@ -102,13 +104,10 @@ class Import(unittest.TestCase):
         self.assertEqual(self.new.put("afterwards"), copied[0] + 1)
 
     def break_off_first_copy(self):
-        """The destination refuses a large value, after it has taken the keys before it."""
-        self.source.stop()
-        self.source.config["etcd"] = {"max_request_bytes": 3 << 20}
-        self.source.start()
-        self.old = self.enterContext(Etcd(self.source.etcd_address))
-        self.old.put("large", "x" * 2_500_000)
-        self.assertEqual(self.run_import("-once", *self.urls).returncode, 1)
+        """Sends what an import sends first: some keys of a revision that is not complete."""
+        header = self.old.call("Range", key="a")["header"]
+        self.new.call("Import", source=header["cluster_id"], revision=header["revision"],
+                      kvs=self.old.call("Range", **prefix("bulk/000"))["kvs"])
         for serializable in (False, True):
             self.assertEqual(code_of(self.new.get, "a", serializable=serializable), "UNAVAILABLE")
         self.assertEqual(code_of(self.new.watch, key="a"), "UNAVAILABLE")
@@ -118,7 +117,7 @@ class Import(unittest.TestCase):
 
     def test_a_part_of_the_keys_is_not_served_and_the_import_can_be_run_again(self):
         self.break_off_first_copy()
-        self.old.call("DeleteRange", key="large")
+        self.old.call("DeleteRange", **prefix("bulk/0001"))
         again = self.run_import("-once", *self.urls)
         self.assertEqual(again.returncode, 0, again)
         self.assert_open_and_equal()
@@ -132,6 +131,26 @@ class Import(unittest.TestCase):
         self.assertEqual(finished.returncode, 2, finished)
         self.assertIn("Keys are missing", finished.stdout)
         self.assertIsNone(self.new.get("twice"))
+
+    def exit_code_if_before_the_comparison(self, change):
+        """The import's output has room for only one line, so it waits after it has finished."""
+        reader, writer = os.pipe()
+        os.write(writer, bytes(fcntl.fcntl(writer, fcntl.F_SETPIPE_SZ, 1) - 60))
+        with subprocess.Popen([binary(), "import", "-once", *self.urls], stdout=writer) as process:
+            os.close(writer)
+            with open(reader, "rb") as output:
+                eventually(lambda: self.new.call("LeaseLeases").get("leases"), "no finish")
+                change()
+                output.read()
+        return process.returncode
+
+    def test_a_lease_that_ends_at_the_source_is_no_change(self):
+        self.assertEqual(0, self.exit_code_if_before_the_comparison(
+            lambda: self.old.call("LeaseRevoke", ID=self.lease)))
+
+    def test_a_delete_at_the_source_is_a_change(self):
+        self.assertEqual(2, self.exit_code_if_before_the_comparison(
+            lambda: self.old.call("DeleteRange", key="leased")))
 
     def test_a_destination_with_a_key_or_a_lease_is_left_alone(self):
         def assert_refused():

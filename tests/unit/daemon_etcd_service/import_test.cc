@@ -108,6 +108,36 @@ TEST_F(Import, ends_with_the_keys_of_the_source_whatever_revision_the_destinatio
   }
 }
 
+TEST_F(Import, replays_a_whole_history_once_however_often_it_starts_again) {
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    Rng rng(seed);
+    source = destination = Modelled();
+    change_source(rng, 60);
+    copied = source.model.revision();
+    const std::int64_t base = seed % 2 == 0 ? 1 : copied / 3;
+    const std::string all(zero_byte);
+    for (const std::int64_t end : {copied / 2, copied - 1, copied}) {
+      copy({.revision = copied});
+      if (base > 1) {
+        copy({.revision = base,
+              .replaces = DeleteRangeRequest{all, all},
+              .kvs = source.model.keys_at(all_keys, base),
+              .publishes = true,
+              .skips_history = true});
+      }
+      for (const WatchEvent& event : source.model.events(all_keys, base + 1, end))
+        copy({.revision = copied, .kvs = {event.kv}});
+      EXPECT_TRUE(destination.summary().lacks_imported_keys());
+    }
+    copy({.revision = copied, .publishes = true});
+    finish();
+    destination.expect_events(base == 1 ? 1 : base + 1);
+    for (std::int64_t at = base; at <= copied; ++at) destination.expect_keys(at);
+    destination.expect_no_garbage();
+    ASSERT_FALSE(HasFailure()) << "seed " << seed;
+  }
+}
+
 TEST_F(Import, deletes_what_the_source_has_lost_in_slices) {
   source.put_keys("k", slice_keys_max + 1);
   load();

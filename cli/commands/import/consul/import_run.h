@@ -19,6 +19,10 @@ inline constexpr int exit_differs = 2;
 void catch_finish_request(std::initializer_list<int> signals);
 bool is_finish_requested();
 
+/// Whether the source of an import is an etcd by its form: an etcd:// address, a list, or a path.
+bool names_etcd(const std::string& source);
+/// Whether an http:// or https:// URL is that of an etcd.
+bool answers_as_etcd(Terminal& terminal, const ParsedFlags& flags, const std::string& url);
 /// `conclave import etcd://...` (import_etcd.cc). Returns the exit code.
 Result<int> import_from_etcd(Terminal& terminal, const ParsedFlags& flags);
 /// `conclave import zookeeper`. `import` runs it, because flags may precede the word `zookeeper`.

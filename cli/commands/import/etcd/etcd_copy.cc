@@ -1,6 +1,9 @@
 #include "cli/commands/import/etcd/etcd_copy.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -11,7 +14,6 @@ namespace conclave::cli {
 namespace {
 
 using api::etcd::DeleteRangeRequest;
-using api::etcd::EmptyMessage;
 using api::etcd::HeaderResponse;
 using api::etcd::import_path;
 using api::etcd::ImportRequest;
@@ -20,8 +22,6 @@ using api::etcd::key_after;
 using api::etcd::KeyValue;
 using api::etcd::lease_ttl_min;
 using api::etcd::LeaseGrantRequest;
-using api::etcd::LeaseId;
-using api::etcd::LeaseLeasesResponse;
 using api::etcd::LeaseResponse;
 using api::etcd::PutRequest;
 using api::etcd::ResponseHeader;
@@ -50,17 +50,23 @@ Result<std::vector<KeyValue>> take_keys(EtcdKeyReader& reader, std::size_t count
   return kvs;
 }
 
-Result<void> grant_copy(EtcdStore& from, EtcdStore& to, std::int64_t id) {
-  CONCLAVE_TRY_ASSIGN(const auto lease, from.find_lease(id));
-  const LeaseGrantRequest grant{.ttl = lease ? lease->granted_ttl : lease_ttl_min, .id = id};
-  CONCLAVE_TRY(to.call<LeaseResponse>("/etcdserverpb.Lease/LeaseGrant", grant));
+Result<void> grant_copy(EtcdStore& to, std::int64_t id, std::int64_t ttl) {
+  CONCLAVE_TRY(to.call<LeaseResponse>("/etcdserverpb.Lease/LeaseGrant",
+                                      LeaseGrantRequest{.ttl = ttl, .id = id}));
   return {};
 }
 
-Result<std::vector<LeaseId>> leases_of(EtcdStore& store) {
-  CONCLAVE_TRY_ASSIGN(auto listed, store.call<LeaseLeasesResponse>(
-                                       "/etcdserverpb.Lease/LeaseLeases", EmptyMessage{}));
-  return std::move(listed.leases);
+Result<api::GrpcClient::StreamId> watch_after(EtcdStore& store, std::int64_t revision,
+                                              bool with_previous) {
+  const auto stream = store.client().open("/etcdserverpb.Watch/Watch");
+  if (!stream) return std::unexpected(store.error_of(stream.error()));
+  const std::string zero(zero_byte);
+  store.client().send(
+      *stream, WatchRequest{.create_request = WatchCreateRequest{.key = zero,
+                                                                 .range_end = zero,
+                                                                 .start_revision = revision + 1,
+                                                                 .prev_kv = with_previous}});
+  return *stream;
 }
 
 std::string difference_of(const KeyValue* from, const KeyValue* to, bool with_revisions) {
@@ -73,27 +79,67 @@ std::string difference_of(const KeyValue* from, const KeyValue* to, bool with_re
 
 }  // namespace
 
-Result<std::int64_t> EtcdMirror::send(ImportRequest request) {
-  request.source = source_id_;
+Result<std::int64_t> send_import(EtcdStore& to, const ImportRequest& request) {
   for (;;) {
-    CONCLAVE_TRY_ASSIGN(const auto response, to_.call<ImportResponse>(import_path, request));
+    CONCLAVE_TRY_ASSIGN(const auto response, to.call<ImportResponse>(import_path, request));
     if (response.is_done) return response.header.revision;
   }
 }
 
+Result<std::int64_t> EtcdMirror::send(ImportRequest request) {
+  request.source = from_.id();
+  return send_import(to_, request);
+}
+
+Result<void> EtcdMirror::send_versions(std::vector<KeyValue> versions, bool publishes) {
+  for (auto next = versions.begin(); next != versions.end();) {
+    ImportRequest request;
+    for (std::size_t bytes = 0;
+         next != versions.end() && (bytes == 0 || bytes + bytes_of(*next) <= request_bytes);
+         ++next) {
+      bytes += bytes_of(*next);
+      request.revision = next->mod_revision;
+      request.kvs.push_back(std::move(*next));
+    }
+    request.publishes = publishes && next == versions.end();
+    CONCLAVE_TRY(send(std::move(request)));
+  }
+  return {};
+}
+
 Result<std::uint64_t> EtcdMirror::catch_up() {
-  CONCLAVE_TRY_ASSIGN(const ResponseHeader source, from_.header());
-  if (source.cluster_id != source_id_ || source.revision < revision_) {
-    return fail(ErrorCode::conflict, from_.address() + " is another cluster now, or was restored");
+  EtcdStore* const store = from_.store();
+  if (store == nullptr) return copy_history(*from_.snapshot());
+  CONCLAVE_TRY_ASSIGN(const ResponseHeader source, store->header());
+  if (source.cluster_id != from_.id() || source.revision < revision_) {
+    return fail(ErrorCode::conflict, store->address() + " is another cluster now, or was restored");
   }
   if (revision_ == 0) return copy_all(source.revision);
-  auto changes = copy_changes(source.revision);
-  if (!changes && watch_) from_.client().close(*std::exchange(watch_, std::nullopt));
+  auto changes = copy_changes(*store, source.revision);
+  if (!changes && watch_) store->client().close(*std::exchange(watch_, std::nullopt));
   return changes;
 }
 
+Result<std::uint64_t> EtcdMirror::copy_history(const api::etcd::Snapshot& snapshot) {
+  if (revision_ == snapshot.revision) return 0;
+  if (history_from_ > 1) CONCLAVE_TRY(copy_all(history_from_));
+  std::vector<KeyValue> versions;
+  std::size_t bytes = 0;
+  for (const api::etcd::KeyValueView& kv : snapshot.versions) {
+    if (history_from_ > 1 && kv.mod_revision <= history_from_) continue;
+    if (bytes += bytes_of(kv); bytes > request_bytes) {
+      CONCLAVE_TRY(send_versions(std::exchange(versions, {}), false));
+      bytes = bytes_of(kv);
+    }
+    versions.push_back(owned(kv));
+  }
+  CONCLAVE_TRY(send_versions(std::move(versions), false));
+  revision_ = snapshot.revision;
+  return snapshot.keys_at(revision_).size();
+}
+
 Result<std::uint64_t> EtcdMirror::copy_all(std::int64_t revision) {
-  EtcdKeyReader reader(from_, revision);
+  EtcdKeyReader reader = from_.keys(revision);
   std::uint64_t keys = 0;
   for (DeleteRangeRequest covered{.range_end = std::string(zero_byte)};;) {
     CONCLAVE_TRY_ASSIGN(std::vector<KeyValue> kvs, take_keys(reader, SIZE_MAX));
@@ -112,41 +158,27 @@ Result<std::uint64_t> EtcdMirror::copy_all(std::int64_t revision) {
   return keys;
 }
 
-Result<std::uint64_t> EtcdMirror::copy_changes(std::int64_t revision) {
+Result<std::uint64_t> EtcdMirror::copy_changes(EtcdStore& store, std::int64_t revision) {
   std::uint64_t changes = 0;
   if (!watch_ && revision_ < revision) {
-    const auto opened = from_.client().open("/etcdserverpb.Watch/Watch");
-    if (!opened) return std::unexpected(from_.error_of(opened.error()));
-    const std::string zero(zero_byte);
-    from_.client().send(
-        watch_.emplace(*opened),
-        WatchRequest{.create_request = WatchCreateRequest{
-                         .key = zero, .range_end = zero, .start_revision = revision_ + 1}});
+    CONCLAVE_TRY_ASSIGN(watch_, watch_after(store, revision_, false));
   }
   // Every revision has an event, so the wait ends.
   while (revision_ < revision) {
-    auto response = from_.client().receive<WatchResponse>(*watch_);
-    if (!response) return std::unexpected(from_.error_of(response.error()));
+    auto response = store.client().receive<WatchResponse>(*watch_);
+    if (!response) return std::unexpected(store.error_of(response.error()));
     if (response->compact_revision != 0) revision_ = 0;
     if (response->canceled) {
       return fail(
           ErrorCode::unavailable,
-          from_.address() + " ended the watch: " +
+          store.address() + " ended the watch: " +
               (revision_ == 0 ? "changes were compacted" : std::string(response->cancel_reason)));
     }
-    std::vector<WatchEvent>& events = response->events;
-    for (auto next = events.begin(); next != events.end();) {
-      ImportRequest request;
-      for (std::size_t bytes = 0;
-           next != events.end() && (bytes == 0 || bytes + bytes_of(next->kv) <= request_bytes);
-           ++next) {
-        bytes += bytes_of(next->kv);
-        request.revision = next->kv.mod_revision;
-        request.kvs.push_back(std::move(next->kv));
-      }
-      request.publishes = next == events.end();
-      CONCLAVE_TRY(send(std::move(request)));
-    }
+    const std::vector<WatchEvent>& events = response->events;
+    std::vector<KeyValue> versions;
+    versions.reserve(events.size());
+    for (const WatchEvent& event : events) versions.push_back(event.kv);
+    CONCLAVE_TRY(send_versions(std::move(versions), true));
     if (!events.empty()) revision_ = events.back().kv.mod_revision;
     changes += events.size();
   }
@@ -154,44 +186,73 @@ Result<std::uint64_t> EtcdMirror::copy_changes(std::int64_t revision) {
 }
 
 Result<std::int64_t> EtcdMirror::finish() {
-  CONCLAVE_TRY_ASSIGN(const std::vector<LeaseId> ids, leases_of(from_));
+  CONCLAVE_TRY_ASSIGN(const auto leases, from_.leases());
+  leases_ = leases.size();
   ImportRequest request;
-  leases_ = 0;
-  for (const LeaseId& listed : ids) {
-    CONCLAVE_TRY_ASSIGN(const auto lease, from_.find_lease(listed.id));
-    if (!lease) continue;
-    // The remaining time is rounded down, and a lease must not end early.
-    request.leases.push_back(
-        {listed.id, lease->granted_ttl, std::min(lease->ttl + 1, lease->granted_ttl)});
-    if (++leases_ % leases_per_request == 0) CONCLAVE_TRY(send(std::exchange(request, {})));
+  for (const api::etcd::ImportedLease& lease : leases) {
+    request.leases.push_back(lease);
+    if (request.leases.size() == leases_per_request) CONCLAVE_TRY(send(std::exchange(request, {})));
   }
+  request.revision = revision_;
+  request.publishes = true;
   request.finishes = true;
   return send(std::move(request));
 }
 
-Result<std::int64_t> copy_by_writes(EtcdStore& from, std::int64_t revision, EtcdStore& to) {
+Result<std::int64_t> copy_by_writes(EtcdSource& from, EtcdStore& to, const std::string& prefix) {
+  std::map<std::int64_t, std::int64_t> ttls;
+  CONCLAVE_TRY_ASSIGN(const auto leases, from.leases());
+  for (const api::etcd::ImportedLease& lease : leases) ttls[lease.id] = lease.granted_ttl;
   std::set<std::int64_t> granted = {0};
+  CONCLAVE_TRY_ASSIGN(const auto present, to.list_leases());
+  for (const auto& [id] : present) {
+    if (ttls.contains(id))
+      return refuse(fmt::format("{} already has the lease {:x}: revoke it", to.address(), id));
+  }
   // Keys with leases come last, because their time runs from the grant on.
   for (const bool with_leases : {false, true}) {
-    for (EtcdKeyReader reader(from, revision);;) {
+    for (EtcdKeyReader reader = from.keys(from.revision());;) {
       CONCLAVE_TRY_ASSIGN(std::vector<KeyValue> kvs, take_keys(reader, puts_per_txn));
       if (kvs.empty()) break;
       TxnRequest txn;
       for (KeyValue& kv : kvs) {
         if ((kv.lease != 0) != with_leases) continue;
-        if (granted.insert(kv.lease).second) CONCLAVE_TRY(grant_copy(from, to, kv.lease));
+        if (granted.insert(kv.lease).second)
+          CONCLAVE_TRY(grant_copy(to, kv.lease, std::max(ttls[kv.lease], lease_ttl_min)));
         txn.success.emplace_back().request_put =
-            PutRequest{std::move(kv.key), std::move(kv.value), kv.lease};
+            PutRequest{prefix + kv.key, std::move(kv.value), kv.lease};
       }
       if (!txn.success.empty()) CONCLAVE_TRY(to.call<HeaderResponse>("/etcdserverpb.KV/Txn", txn));
     }
   }
-  CONCLAVE_TRY_ASSIGN(const std::vector<LeaseId> ids, leases_of(from));
-  for (const LeaseId& listed : ids) {
-    if (!granted.contains(listed.id)) CONCLAVE_TRY(grant_copy(from, to, listed.id));
-  }
   CONCLAVE_TRY_ASSIGN(const ResponseHeader header, to.header());
+  for (const auto& [id, ttl] : ttls) {
+    if (!granted.contains(id)) CONCLAVE_TRY(grant_copy(to, id, ttl));
+  }
   return header.revision;
+}
+
+Result<bool> has_later_writes(EtcdStore& store, std::int64_t revision) {
+  CONCLAVE_TRY_ASSIGN(const ResponseHeader now, store.header());
+  if (now.revision <= revision) return false;
+  CONCLAVE_TRY_ASSIGN(const auto watch, watch_after(store, revision, true));
+  std::set<std::int64_t> leases;
+  while (revision < now.revision && !leases.contains(0)) {
+    const auto response = store.client().receive<WatchResponse>(watch);
+    if (!response) return std::unexpected(store.error_of(response.error()));
+    if (response->canceled) leases.insert(0);
+    for (const WatchEvent& event : response->events) {
+      leases.insert(event.kv.version == 0 && event.prev_kv ? event.prev_kv->lease : 0);
+      revision = event.kv.mod_revision;
+    }
+  }
+  store.client().close(watch);
+  for (const std::int64_t id : leases) {
+    if (id == 0) return true;
+    CONCLAVE_TRY_ASSIGN(const auto lease, store.find_lease(id));
+    if (lease) return true;
+  }
+  return false;
 }
 
 Result<EtcdComparison> compare_keys(EtcdKeyReader from, EtcdKeyReader to, bool with_revisions) {

@@ -7,15 +7,35 @@
 #include "api/etcd/interval.h"
 #include "base/core/host_port.h"
 #include "base/core/reason_text.h"
+#include "base/core/text.h"
 
 namespace conclave::cli {
 namespace {
 
 constexpr std::string_view range_path = "/etcdserverpb.KV/Range";
+constexpr std::string_view login_path = "/etcdserverpb.Auth/Authenticate";
 constexpr std::int64_t etcd_port = 2379;
 constexpr std::size_t page_bytes = 2 << 20;
 constexpr std::int64_t page_keys_first = 16;
 constexpr std::int64_t page_keys_max = 10'000;
+
+bool is_refusal(const api::GrpcStatus& status) {
+  return status.code == api::GrpcCode::permission_denied ||
+         status == status_of(api::etcd::EtcdError::user_empty);
+}
+
+/// Whether a call gets through to the server, whatever its state and the client's permissions.
+bool is_answered(api::GrpcClient& client) {
+  const auto health = client.call<api::etcd::EmptyMessage>("/grpc.health.v1.Health/Check",
+                                                           api::etcd::EmptyMessage{});
+  return health || health.error().code != api::GrpcCode::unavailable;
+}
+
+api::etcd::RangeRequest range_below(const std::string& prefix) {
+  const std::string zero(api::etcd::zero_byte);
+  if (prefix.empty()) return {.key = zero, .range_end = zero};
+  return {.key = prefix, .range_end = api::etcd::prefix_end(prefix)};
+}
 
 }  // namespace
 
@@ -29,7 +49,20 @@ EtcdStore::EtcdStore(std::string address, EtcdCredentials credentials,
       credentials_(std::move(credentials)),
       client_(std::move(client)) {}
 
-Result<EtcdStore> EtcdStore::open(const std::string& address, EtcdCredentials credentials) {
+Result<EtcdStore> EtcdStore::open(std::string_view addresses, const EtcdCredentials& credentials) {
+  for (;;) {
+    const std::size_t comma = addresses.find(',');
+    auto store = open_one(trim_spaces(addresses.substr(0, comma)), credentials);
+    if (comma == addresses.npos) return store;
+    const auto answer = store ? store->has_authentication() : std::unexpected(store.error());
+    if (answer || answer.error().code != ErrorCode::unavailable) return store;
+    addresses.remove_prefix(comma + 1);
+  }
+}
+
+Result<EtcdStore> EtcdStore::open_one(std::string_view given, EtcdCredentials credentials) {
+  const bool is_url = given.starts_with("http://") || given.starts_with("https://");
+  const std::string address = is_url ? "etcd" + std::string(given.substr(4)) : std::string(given);
   std::string_view rest =
       std::string_view(address).substr(is_etcd_address(address) ? address.find("//") + 2 : 0);
   if (rest.ends_with('/')) rest.remove_suffix(1);
@@ -49,14 +82,18 @@ Result<EtcdStore> EtcdStore::open(const std::string& address, EtcdCredentials cr
   return store;
 }
 
+Result<void> EtcdStore::log_in_as(std::string user) {
+  credentials_.user = std::move(user);
+  return log_in();
+}
+
 Result<void> EtcdStore::log_in() {
   const std::string& user = credentials_.user;
   const std::size_t colon = user.find(':');
   if (colon == user.npos) return refuse("a user is given as NAME:PASSWORD");
   client_->set_metadata({});
   const auto login = client_->call<api::etcd::AuthenticateResponse>(
-      "/etcdserverpb.Auth/Authenticate",
-      api::etcd::PasswordRequest{user.substr(0, colon), user.substr(colon + 1)});
+      login_path, api::etcd::PasswordRequest{user.substr(0, colon), user.substr(colon + 1)});
   if (login) client_->set_metadata({{"token", login->token}});
   if (login || login.error() == status_of(api::etcd::EtcdError::auth_not_enabled)) return {};
   return std::unexpected(error_of(login.error()));
@@ -67,11 +104,11 @@ Error EtcdStore::error_of(const api::GrpcStatus& status) const {
   const bool may_pass = status.code == api::GrpcCode::unavailable ||
                         status == status_of(EtcdError::too_many_requests) ||
                         status == status_of(EtcdError::compacted);
+  const bool needs_credentials = is_refusal(status);
   const ErrorCode code = may_pass                                      ? ErrorCode::unavailable
                          : status.code == api::GrpcCode::unimplemented ? ErrorCode::not_found
+                         : needs_credentials                           ? ErrorCode::denied
                                                                        : ErrorCode::failed;
-  const bool needs_credentials = status == status_of(EtcdError::user_empty) ||
-                                 status == status_of(EtcdError::permission_denied);
   const char* const hint = needs_credentials ? "; see -from-user, -from-token, -user and -token"
                            : reason_of_text(status.message) == Reason::value_too_large
                                ? "; the destination needs a higher etcd.max_request_bytes"
@@ -86,11 +123,44 @@ Result<api::etcd::ResponseHeader> EtcdStore::header() {
   return response.header;
 }
 
-Result<std::int64_t> EtcdStore::count_keys() {
-  const std::string zero(api::etcd::zero_byte);
-  const api::etcd::RangeRequest request{.key = zero, .range_end = zero, .count_only = true};
+Result<std::int64_t> EtcdStore::count_keys(const std::string& prefix) {
+  api::etcd::RangeRequest request = range_below(prefix);
+  request.count_only = true;
   CONCLAVE_TRY_ASSIGN(const auto response, call<api::etcd::RangeResponse>(range_path, request));
   return response.count;
+}
+
+Result<std::vector<api::etcd::LeaseId>> EtcdStore::list_leases() {
+  CONCLAVE_TRY_ASSIGN(auto listed,
+                      call<api::etcd::LeaseLeasesResponse>("/etcdserverpb.Lease/LeaseLeases",
+                                                           api::etcd::EmptyMessage{}));
+  return std::move(listed.leases);
+}
+
+Result<bool> EtcdStore::has_authentication() {
+  using api::etcd::EtcdError;
+  const auto status = client_->call<api::etcd::AuthStatusResponse>("/etcdserverpb.Auth/AuthStatus",
+                                                                   api::etcd::EmptyMessage{});
+  if (status) return status->enabled;
+  // etcd answers that only from 3.5 on, and only to root.
+  const auto login =
+      client_->call<api::etcd::AuthenticateResponse>(login_path, api::etcd::PasswordRequest{});
+  if (login || login.error() == status_of(EtcdError::auth_failed)) return true;
+  if (login.error() == status_of(EtcdError::auth_not_enabled)) return false;
+  return std::unexpected(error_of(login.error()));
+}
+
+Gate EtcdStore::gate() {
+  EtcdCredentials none{.tls = credentials_.tls};
+  none.tls.certificate_file.clear();
+  none.tls.key_file.clear();
+  auto stranger = open_one(address_, std::move(none));
+  if (!stranger) return Gate::nothing;
+  if (!is_answered(stranger->client()))
+    return uses_tls() && is_answered(*client_) ? Gate::certificate : Gate::nothing;
+  const auto read = stranger->client().call<api::etcd::RangeResponse>(
+      range_path, api::etcd::RangeRequest{.key = "key", .count_only = true});
+  return !read && is_refusal(read.error()) ? Gate::login : Gate::nothing;
 }
 
 Result<std::optional<api::etcd::LeaseTimeToLiveResponse>> EtcdStore::find_lease(std::int64_t id) {
@@ -101,24 +171,35 @@ Result<std::optional<api::etcd::LeaseTimeToLiveResponse>> EtcdStore::find_lease(
   return lease;
 }
 
-EtcdKeyReader::EtcdKeyReader(EtcdStore& store, std::int64_t revision)
-    : store_(store),
-      range_{.key = std::string(api::etcd::zero_byte),
-             .range_end = std::string(api::etcd::zero_byte),
-             .limit = page_keys_first,
-             .revision = revision} {}
+EtcdKeyReader::EtcdKeyReader(EtcdStore& store, std::int64_t revision, const std::string& prefix) {
+  std::optional range = range_below(prefix);
+  range->limit = page_keys_first;
+  range->revision = revision;
+  read_page_ = [&store, range, cut = prefix.size()]() mutable -> Result<Page> {
+    if (!range) return Page();
+    CONCLAVE_TRY_ASSIGN(auto page, store.call<api::etcd::RangeResponse>(range_path, *range));
+    std::size_t bytes = 1;
+    for (const auto& kv : page.kvs) bytes += bytes_of(kv);
+    if (!page.kvs.empty()) range->key = api::etcd::key_after(page.kvs.back().key);
+    const auto fitting = static_cast<std::int64_t>(page.kvs.size() * page_bytes / bytes);
+    range->limit = std::clamp<std::int64_t>(fitting, 1, std::min(4 * range->limit, page_keys_max));
+    if (!page.more) range.reset();
+    for (auto& kv : page.kvs) kv.key.erase(0, cut);
+    return std::move(page.kvs);
+  };
+}
+
+EtcdKeyReader::EtcdKeyReader(std::vector<api::etcd::KeyValueView> keys)
+    : read_page_([keys = std::move(keys), next = std::size_t{0}]() mutable -> Result<Page> {
+        return next < keys.size() ? Page{owned(keys[next++])} : Page();
+      }) {}
 
 Result<api::etcd::KeyValue*> EtcdKeyReader::peek() {
-  if (next_ == page_.kvs.size() && page_.more) {
-    CONCLAVE_TRY_ASSIGN(page_, store_.call<api::etcd::RangeResponse>(range_path, range_));
+  if (next_ == page_.size()) {
+    CONCLAVE_TRY_ASSIGN(page_, read_page_());
     next_ = 0;
-    std::size_t bytes = 1;
-    for (const auto& kv : page_.kvs) bytes += bytes_of(kv);
-    if (!page_.kvs.empty()) range_.key = api::etcd::key_after(page_.kvs.back().key);
-    const auto fitting = static_cast<std::int64_t>(page_.kvs.size() * page_bytes / bytes);
-    range_.limit = std::clamp<std::int64_t>(fitting, 1, std::min(4 * range_.limit, page_keys_max));
   }
-  return next_ < page_.kvs.size() ? &page_.kvs[next_] : nullptr;
+  return next_ < page_.size() ? &page_[next_] : nullptr;
 }
 
 }  // namespace conclave::cli

@@ -4,11 +4,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "api/etcd/kv.h"
 #include "api/etcd/lease.h"
@@ -21,6 +23,9 @@ namespace conclave::cli {
 /// True for etcd://HOST:PORT, and for etcds://HOST:PORT, which uses TLS.
 bool is_etcd_address(std::string_view address);
 
+/// What a client must have before it gets a key.
+enum class Gate : std::uint8_t { nothing, login, certificate };
+
 struct EtcdCredentials {
   std::string user;   ///< "name:password"; "" = none.
   std::string token;  ///< A Conclave token; "" = none.
@@ -29,14 +34,20 @@ struct EtcdCredentials {
 
 class EtcdStore {
  public:
-  /// Connects, and logs in if there is a user.
-  static Result<EtcdStore> open(const std::string& address, EtcdCredentials credentials);
+  /// Logs in if there is a user. `addresses`: one, or several with commas, of which it takes the
+  /// first that answers. It reads http:// as etcd://, and https:// as etcds://.
+  static Result<EtcdStore> open(std::string_view addresses, const EtcdCredentials& credentials);
+
+  /// From now on, calls are made as this user ("name:password") and with no Conclave token.
+  Result<void> log_in_as(std::string user);
 
   const std::string& address() const { return address_; }
+  bool uses_tls() const { return address_.starts_with("etcds"); }
   api::GrpcClient& client() { return *client_; }
 
   /// Logs in again if the token has expired. Errors name the address. Those that may pass are
-  /// ErrorCode::unavailable, and a method that the server lacks is ErrorCode::not_found.
+  /// ErrorCode::unavailable, a method that the server lacks is ErrorCode::not_found, and a lack of
+  /// permission is ErrorCode::denied.
   template <class Response, class Request>
   Result<Response> call(std::string_view path, const Request& request) {
     auto response = client_->call<Response>(path, request);
@@ -52,11 +63,18 @@ class EtcdStore {
 
   /// The header of a linearizable read.
   Result<api::etcd::ResponseHeader> header();
-  Result<std::int64_t> count_keys();
+  /// `prefix`: "" = all.
+  Result<std::int64_t> count_keys(const std::string& prefix);
+  Result<std::vector<api::etcd::LeaseId>> list_leases();
   /// nullopt if the lease has ended.
   Result<std::optional<api::etcd::LeaseTimeToLiveResponse>> find_lease(std::int64_t id);
+  /// Whether etcd's users and roles are in force. It needs no permission.
+  Result<bool> has_authentication();
+  /// Finds out by a read without any credentials.
+  Gate gate();
 
  private:
+  static Result<EtcdStore> open_one(std::string_view address, EtcdCredentials credentials);
   EtcdStore(std::string address, EtcdCredentials credentials,
             std::unique_ptr<api::GrpcClient> client);
   Result<void> log_in();
@@ -66,23 +84,32 @@ class EtcdStore {
   std::unique_ptr<api::GrpcClient> client_;
 };
 
-/// Reads all keys of a store at one revision, in pages of about 2 MiB.
+/// Reads keys in ascending order.
 class EtcdKeyReader {
  public:
-  EtcdKeyReader(EtcdStore& store, std::int64_t revision);
+  /// Those of a store at one revision, in pages of about 2 MiB. It takes `prefix` off each key.
+  EtcdKeyReader(EtcdStore& store, std::int64_t revision, const std::string& prefix = {});
+  explicit EtcdKeyReader(std::vector<api::etcd::KeyValueView> keys);
 
   /// The next key, which stays the next until pop(); nullptr at the end.
   Result<api::etcd::KeyValue*> peek();
   void pop() { ++next_; }
 
  private:
-  EtcdStore& store_;
-  api::etcd::RangeRequest range_;
-  api::etcd::RangeResponse page_{.more = true};
+  using Page = std::vector<api::etcd::KeyValue>;
+
+  std::function<Result<Page>()> read_page_;  ///< Returns an empty one at the end.
+  Page page_;
   std::size_t next_ = 0;
 };
 
-inline std::size_t bytes_of(const api::etcd::KeyValue& kv) {
+inline api::etcd::KeyValue owned(const api::etcd::KeyValueView& kv) {
+  return {std::string(kv.key), kv.create_revision,    kv.mod_revision,
+          kv.version,          std::string(kv.value), kv.lease};
+}
+
+template <class String>
+std::size_t bytes_of(const api::etcd::BasicKeyValue<String>& kv) {
   constexpr std::size_t overhead = 64;
   return kv.key.size() + kv.value.size() + overhead;
 }

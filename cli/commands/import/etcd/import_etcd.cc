@@ -1,45 +1,30 @@
-#include "base/core/humanize.h"
-#include "cli/commands/import/consul/import_run.h"
-
 #include <fmt/format.h>
+
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <ostream>
 #include <type_traits>
 #include <utility>
 
-#include "api/etcd/auth.h"
+#include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "base/run/clock.h"
-#include "cli/commands/client_flags.h"
+#include "base/run/file.h"
+#include "cli/commands/import/consul/import_run.h"
+#include "cli/commands/import/etcd/etcd_access.h"
+#include "cli/commands/import/etcd/etcd_checks.h"
 #include "cli/commands/import/etcd/etcd_copy.h"
+#include "cli/commands/import/etcd/etcd_ends.h"
 #include "cli/commands/polling.h"
 
 namespace conclave::cli {
 namespace {
 
-constexpr std::string_view default_destination = "etcd://127.0.0.1:2379";
 constexpr Nanos follow_pause = std::chrono::milliseconds(100);
 constexpr Nanos report_period = std::chrono::seconds(5);
 constexpr Nanos etcd_retry_pause = std::chrono::seconds(1);
 constexpr int etcd_attempts_max = 10;
-
-/// `prefix`: "from-" for the source, which never gets the token of the destination.
-Result<EtcdStore> open_store(Terminal& terminal, const ParsedFlags& flags,
-                             const std::string& address, const std::string& prefix) {
-  CONCLAVE_TRY_ASSIGN(const ClientOptions options, read_client_options(flags, terminal));
-  const bool is_source = !prefix.empty();
-  const auto user =
-      terminal.environment(is_source ? "CONCLAVE_IMPORT_FROM_USER" : "CONCLAVE_IMPORT_USER");
-  EtcdCredentials credentials{.user = flags.value(prefix + "user").value_or(user.value_or("")),
-                              .token = is_source ? flags.text("from-token") : options.token,
-                              .tls = options.tls};
-  TlsOptions& tls = credentials.tls;
-  tls.ca_file = flags.value(prefix + "ca-file").value_or(tls.ca_file);
-  tls.certificate_file = flags.value(prefix + "client-cert").value_or(tls.certificate_file);
-  tls.key_file = flags.value(prefix + "client-key").value_or(tls.key_file);
-  return EtcdStore::open(address, std::move(credentials));
-}
 
 bool is_outage(const auto& result) {
   return !result && result.error().code == ErrorCode::unavailable;
@@ -83,147 +68,260 @@ Result<void> follow_etcd(Terminal& terminal, EtcdMirror& mirror) {
   return last || is_outage(last) ? Result<void>() : std::unexpected(last.error());
 }
 
-/// The revisions at which both ends must be equal.
-struct CopiedRevisions {
-  std::int64_t from;
-  std::int64_t to;
+class EtcdImport {
+ public:
+  EtcdImport(Terminal& terminal, const ParsedFlags& flags, EtcdSource& from, EtcdDestination& to)
+      : terminal_(terminal),
+        flags_(flags),
+        from_(from),
+        to_(to),
+        prefix_(flags.text("below")),
+        keeps_revisions_(to.is_conclave && prefix_.empty()) {}
+
+  Result<int> run() {
+    CONCLAVE_TRY_ASSIGN(const EtcdSourceFacts facts,
+                        with_retries(terminal_, [&] { return survey(); }));
+    CONCLAVE_TRY_ASSIGN(const bool may_go_on, check(facts));
+    if (!may_go_on) return complain(terminal_, "The import cannot be made. Nothing was written.");
+    if (flags_.is_on("dry-run")) {
+      terminal_.out << counted(facts.sizes.keys, "key") << access_text(facts)
+                    << " would be copied. Nothing was written.\n";
+      return exit_ok;
+    }
+    AccessCopy access(to_.store);
+    const auto copied = keeps_revisions_ ? mirror(facts, access) : copy_once();
+    if (!copied && keeps_revisions_) advise_on_failure();
+    if (!copied) return std::unexpected(copied.error());
+    CONCLAVE_TRY_ASSIGN(const int code, compare(*copied));
+    CONCLAVE_TRY(access.end());
+    return code;
+  }
+
+ private:
+  /// The revisions at which both ends must be equal.
+  struct Copied {
+    std::int64_t from;
+    std::int64_t to;
+  };
+
+  static std::string access_text(const EtcdSourceFacts& facts) {
+    if (!facts.access) return "";
+    return fmt::format(", {} and {}", counted(facts.access->users.size(), "user"),
+                       counted(facts.access->roles.size(), "role"));
+  }
+
+  bool wants_history() const {
+    return from_.snapshot() != nullptr && keeps_revisions_ && !flags_.is_on("no-history");
+  }
+
+  /// Of a file, the revision after which its history is copied.
+  std::int64_t history_from() const {
+    if (!wants_history() || !to_.status || !to_.status->takes_history) return from_.revision();
+    return std::min(from_.revision(), std::max(from_.snapshot()->compacted, to_.revision));
+  }
+
+  Result<EtcdSizes> measure() {
+    EtcdSizes sizes;
+    if (to_.status) {
+      for (const api::etcd::PrefixQuota& quota : to_.status->quotas)
+        sizes.quotas.push_back({quota});
+    }
+    const api::etcd::Snapshot* const snapshot = from_.snapshot();
+    if (snapshot == nullptr) {
+      CONCLAVE_TRY_ASSIGN(const auto now, from_.store()->header());
+      for (EtcdKeyReader keys = from_.keys(now.revision);; keys.pop()) {
+        CONCLAVE_TRY_ASSIGN(const api::etcd::KeyValue* const kv, keys.peek());
+        if (kv == nullptr) return sizes;
+        sizes.add_key(prefix_ + kv->key, kv->value.size());
+      }
+    }
+    using api::etcd::KeyValueView;
+    const std::vector<KeyValueView> live = snapshot->keys_at(snapshot->revision);
+    for (const KeyValueView& kv : live)
+      sizes.add_key(prefix_ + std::string(kv.key), kv.value.size());
+    const auto add_if_old = [&](const KeyValueView& kv) {
+      const auto now = std::ranges::lower_bound(live, kv.key, {}, &KeyValueView::key);
+      if (now == live.end() || now->key != kv.key || now->mod_revision != kv.mod_revision)
+        sizes.add_old_version(kv.key, kv.value.size());
+    };
+    const std::int64_t first = history_from();
+    std::ranges::for_each(snapshot->keys_at(first), add_if_old);
+    for (const KeyValueView& kv : snapshot->versions) {
+      if (kv.mod_revision > first) add_if_old(kv);
+    }
+    return sizes;
+  }
+
+  /// Decides whether users and roles are copied.
+  Result<void> survey_access(EtcdSourceFacts& facts) {
+    CONCLAVE_TRY_ASSIGN(facts.has_authentication, from_.has_authentication());
+    if (!keeps_revisions_) {
+      if (facts.has_authentication) {
+        facts.why_no_access = prefix_.empty() ? "to etcd, they go with `conclave export etcd`"
+                                              : "-below changes the keys that they name";
+      }
+      return {};
+    }
+    CONCLAVE_TRY_ASSIGN(const bool is_destination_closed, to_.store.has_authentication());
+    // Users that are not in force at the source must not come into force by the move.
+    if (is_destination_closed && !facts.has_authentication) return {};
+    auto access = from_.access();
+    if (is_outage(access)) return std::unexpected(access.error());
+    if (!access && facts.has_authentication) facts.why_no_access = access.error().message;
+    if (access && access->users.size() + access->roles.size() > 0)
+      facts.access = std::move(*access);
+    return {};
+  }
+
+  Result<EtcdSourceFacts> survey() {
+    EtcdSourceFacts facts{
+        .id = from_.id(), .revision = from_.revision(), .wants_history = wants_history()};
+    CONCLAVE_TRY_ASSIGN(facts.sizes, measure());
+    CONCLAVE_TRY(survey_access(facts));
+    if (EtcdStore* const store = from_.store()) {
+      CONCLAVE_TRY(store->list_leases());  // It may need more permissions than the keys.
+      facts.gate = store->gate();
+      facts.uses_tls = store->uses_tls();
+    } else {
+      facts.lacks_checksum = !from_.snapshot()->has_checksum;
+    }
+    return facts;
+  }
+
+  /// Prints what will not work, and returns whether the import can be made.
+  Result<bool> check(const EtcdSourceFacts& source) {
+    EtcdDestinationFacts destination{
+        .status = to_.status,
+        .gate = to_.store.gate(),
+        .uses_tls = to_.store.uses_tls(),
+        .users = list_etcd_users(to_.store).value_or(std::vector<std::string>())};
+    if (!keeps_revisions_) {
+      CONCLAVE_TRY_ASSIGN(destination.present_keys, to_.store.count_keys(prefix_));
+    }
+    const auto findings = check_etcd_import(source, destination, flags_.is_on("allow-open"));
+    for (const auto& [stops, text] : findings)
+      terminal_.err << (stops ? "Error: " : "Warning: ") << text << "\n";
+    return std::ranges::none_of(findings, &EtcdFinding::stops);
+  }
+
+  /// The destination is closed before it gets its first key.
+  Result<Copied> mirror(const EtcdSourceFacts& facts, AccessCopy& access) {
+    EtcdMirror mirror(from_, to_.store, history_from());
+    CONCLAVE_TRY(with_retries(terminal_, [&] { return mirror.begin(); }));
+    if (facts.access)
+      CONCLAVE_TRY(with_retries(terminal_, [&] { return access.update(*facts.access); }));
+    const auto catch_up = [&] { return mirror.catch_up(); };
+    CONCLAVE_TRY_ASSIGN(const std::uint64_t keys, with_retries(terminal_, catch_up));
+    terminal_.out << fmt::format("{}{} copied; at revision {}", counted(keys, "key"),
+                                 access_text(facts), mirror.revision())
+                  << std::endl;
+    if (from_.store() != nullptr && !flags_.is_on("once")) {
+      CONCLAVE_TRY(follow_etcd(terminal_, mirror));
+      EtcdSourceFacts now;
+      CONCLAVE_TRY(with_retries(terminal_, [&] { return survey_access(now); }));
+      if (now.access)
+        CONCLAVE_TRY(with_retries(terminal_, [&] { return access.update(*now.access); }));
+      if (!now.why_no_access.empty() && facts.why_no_access.empty())
+        return refuse("the source's users can no longer be read: " + now.why_no_access);
+    }
+    CONCLAVE_TRY(with_retries(terminal_, catch_up));
+    CONCLAVE_TRY_ASSIGN(const std::int64_t revision, mirror.finish());
+    terminal_.out << fmt::format("{} copied. The destination accepts writes now{}.",
+                                 counted(mirror.leases(), "lease"),
+                                 facts.access && facts.access->is_enabled
+                                     ? ", from the users of the source"
+                                     : "")
+                  << std::endl;
+    return Copied{mirror.revision(), revision};
+  }
+
+  Result<Copied> copy_once() {
+    CONCLAVE_TRY_ASSIGN(const std::int64_t reached, copy_by_writes(from_, to_.store, prefix_));
+    terminal_.out << fmt::format(
+                         "Copied revision {} once. The keys have new revisions, up to {}: restart "
+                         "the clients.",
+                         from_.revision(), reached)
+                  << std::endl;
+    return Copied{from_.revision(), reached};
+  }
+
+  void advise_on_failure() {
+    terminal_.err << fmt::format(
+        "{0} refuses writes until an import has ended. Run this one again, drop its keys with "
+        "`conclave import -abort {0}`, or keep them with `conclave import -finish {0}`.\n",
+        to_.store.address());
+  }
+
+  Result<int> compare(Copied copied) {
+    CONCLAVE_TRY_ASSIGN(
+        const EtcdComparison comparison,
+        compare_keys(from_.keys(copied.from), {to_.store, copied.to, prefix_}, keeps_revisions_));
+    for (const std::string& example : comparison.examples)
+      terminal_.out << printable(example) << "\n";
+    terminal_.out << fmt::format("Compared {} at revision {}.\n", counted(comparison.keys, "key"),
+                                 copied.from);
+    EtcdStore* const store = from_.store();
+    CONCLAVE_TRY_ASSIGN(const bool has_changed,
+                        store == nullptr ? false : has_later_writes(*store, copied.from));
+    if (has_changed) {
+      terminal_.out << store->address()
+                    << " has changed since. Those changes were not copied. To copy them, stop its "
+                       "clients, empty the destination and import again.\n";
+    }
+    if (comparison.differences > 0)
+      terminal_.out << counted(comparison.differences, "difference") << ".\n";
+    if (comparison.differences > 0 || has_changed) return exit_differs;
+    terminal_.out << "No differences.\n";
+    return exit_ok;
+  }
+
+  Terminal& terminal_;
+  const ParsedFlags& flags_;
+  EtcdSource& from_;
+  EtcdDestination& to_;
+  const std::string prefix_;
+  const bool keeps_revisions_;
 };
 
-Result<CopiedRevisions> mirror_etcd(Terminal& terminal, EtcdMirror mirror, bool is_once) {
-  const auto catch_up = [&] { return mirror.catch_up(); };
-  CONCLAVE_TRY_ASSIGN(const std::uint64_t keys, with_retries(terminal, catch_up));
-  terminal.out << fmt::format("{} copied; at revision {}", counted(keys, "key"), mirror.revision())
-               << std::endl;
-  if (!is_once) CONCLAVE_TRY(follow_etcd(terminal, mirror));
-  CONCLAVE_TRY(with_retries(terminal, catch_up));
-  CONCLAVE_TRY_ASSIGN(const std::int64_t revision, mirror.finish());
-  terminal.out << fmt::format("{} copied. The destination accepts writes now.",
-                              counted(mirror.leases(), "lease"))
-               << std::endl;
-  return CopiedRevisions{mirror.revision(), revision};
-}
-
-Result<CopiedRevisions> copy_to_etcd(Terminal& terminal, EtcdStore& from, std::int64_t revision,
-                                     EtcdStore& to) {
-  CONCLAVE_TRY_ASSIGN(const std::int64_t present, to.count_keys());
-  if (present != 0)
-    return refuse(fmt::format("{} has {}; an import needs it empty", to.address(),
-                              counted(static_cast<std::uint64_t>(present), "key")));
-  CONCLAVE_TRY_ASSIGN(const std::int64_t reached, copy_by_writes(from, revision, to));
-  terminal.out
-      << fmt::format(
-             "Copied revision {} once. The keys have new revisions, up to {}: restart the clients.",
-             revision, reached)
-      << std::endl;
-  return CopiedRevisions{revision, reached};
-}
-
-Result<int> report_comparison(Terminal& terminal, EtcdStore& from, EtcdStore& to,
-                              CopiedRevisions copied, bool with_revisions) {
-  CONCLAVE_TRY_ASSIGN(const EtcdComparison comparison,
-                      compare_keys({from, copied.from}, {to, copied.to}, with_revisions));
-  for (const std::string& example : comparison.examples) terminal.out << printable(example) << "\n";
-  const auto users =
-      from.call<api::etcd::UsersResponse>("/etcdserverpb.Auth/UserList", api::etcd::EmptyMessage{});
-  if (users && !users->users.empty()) {
-    terminal.out << fmt::format(
-        "Not copied: {} and all roles, because passwords cannot be read. Add them again, and "
-        "enable authentication.\n",
-        counted(users->users.size(), "user"));
-  }
-  terminal.out << fmt::format("Compared {} at revision {}.\n", counted(comparison.keys, "key"),
-                              copied.from);
-  CONCLAVE_TRY_ASSIGN(const auto source, from.header());
-  if (source.revision > copied.from) {
-    terminal.out << fmt::format(
-        "{} has changed since: it is at revision {}. Those changes were not copied. To copy them, "
-        "stop its clients, empty the destination and import again.\n",
-        from.address(), source.revision);
-  }
-  if (comparison.differences > 0)
-    terminal.out << counted(comparison.differences, "difference") << ".\n";
-  if (comparison.differences > 0 || source.revision > copied.from) return exit_differs;
-  terminal.out << "No differences.\n";
-  return exit_ok;
-}
-
-/// What a destination says of itself.
-struct Destination {
-  std::uint64_t cluster_id = 0;
-  std::int64_t revision = 0;
-  bool lacks_keys = false;  ///< An import has copied only a part of its keys.
-};
-
-/// A destination that lacks keys refuses reads, but answers an import request that changes nothing.
-Result<Destination> examine_destination(EtcdStore& to) {
-  const auto header = to.header();
-  if (header) return Destination{header->cluster_id, header->revision};
-  if (!is_outage(header)) return std::unexpected(header.error());
-  const auto probe =
-      to.call<api::etcd::ImportResponse>(api::etcd::import_path, api::etcd::ImportRequest{});
-  if (!probe) return std::unexpected(header.error());
-  return Destination{probe->header.cluster_id, probe->header.revision, is_outage(to.header())};
-}
-
-Result<int> finish_import(Terminal& terminal, const ParsedFlags& flags) {
-  const std::vector<std::string>& words = flags.positionals();
-  if (words.size() > 1) return refuse("-finish takes only the address of the destination");
-  CONCLAVE_TRY_ASSIGN(
-      EtcdStore to,
-      open_store(terminal, flags, words.empty() ? std::string(default_destination) : words.front(),
-                 ""));
-  CONCLAVE_TRY_ASSIGN(const Destination before, examine_destination(to));
-  CONCLAVE_TRY_ASSIGN(const auto response,
-                      to.call<api::etcd::ImportResponse>(
-                          api::etcd::import_path, api::etcd::ImportRequest{.finishes = true}));
-  terminal.out << fmt::format("{} accepts writes, at revision {}.\n", to.address(),
-                              response.header.revision);
-  // The revision rises only if finishing has published one that was not copied completely.
-  if (!before.lacks_keys && response.header.revision == before.revision) return exit_ok;
-  terminal.out << "Keys are missing: the import ended before it had copied a whole revision. If "
-                  "the old cluster still exists, empty the destination and import again.\n";
-  return exit_differs;
+Result<int> end_etcd_import(Terminal& terminal, const ParsedFlags& flags) {
+  if (flags.is_on("finish") && flags.is_on("abort"))
+    return refuse("give -finish or -abort, not both");
+  if (flags.is_on("dry-run")) return refuse("-finish and -abort have no dry run");
+  if (flags.positionals().size() > 1)
+    return refuse("-finish and -abort take only the address of the destination");
+  CONCLAVE_TRY_ASSIGN(EtcdDestination to, open_etcd_destination(terminal, flags, 0));
+  return flags.is_on("abort") ? abort_etcd_import(terminal, to) : finish_etcd_import(terminal, to);
 }
 
 }  // namespace
 
+bool names_etcd(const std::string& source) {
+  if (source.contains("://")) return is_etcd_address(source) || source.contains(',');
+  return source.starts_with('/') || source.starts_with('.') || source.ends_with(".db") ||
+         (path_exists(source) && (!path_exists(source + "/.") || path_exists(source + "/member")));
+}
+
+bool answers_as_etcd(Terminal& terminal, const ParsedFlags& flags, const std::string& url) {
+  if (!url.contains("://")) return false;
+  if (flags.value("from-user")) return true;
+  const auto source = open_etcd_source(terminal, flags, url);
+  return source || source.error().code == ErrorCode::denied;
+}
+
 Result<int> import_from_etcd(Terminal& terminal, const ParsedFlags& flags) {
-  if (flags.is_on("finish")) return finish_import(terminal, flags);
+  if (flags.is_on("finish") || flags.is_on("abort")) return end_etcd_import(terminal, flags);
   const std::vector<std::string>& words = flags.positionals();
   if (words.size() > 2)
     return refuse("expected a source and a destination; flags come before them");
   if (flags.value("prefix")) return refuse("-prefix is for Consul: an etcd is copied whole");
-  CONCLAVE_TRY_ASSIGN(EtcdStore from, open_store(terminal, flags, words.front(), "from-"));
-  CONCLAVE_TRY_ASSIGN(
-      EtcdStore to,
-      open_store(terminal, flags,
-                 words.size() == 2 ? words.back() : std::string(default_destination), ""));
-  CONCLAVE_TRY_ASSIGN(const auto source, from.header());
-  CONCLAVE_TRY_ASSIGN(const Destination destination, examine_destination(to));
-  if (source.cluster_id == destination.cluster_id)
+  if (flags.value("below") == "") return refuse("-below is empty");
+  CONCLAVE_TRY_ASSIGN(EtcdSource from, open_etcd_source(terminal, flags, words.front()));
+  CONCLAVE_TRY_ASSIGN(EtcdDestination to, open_etcd_destination(terminal, flags, 1));
+  if (from.id() == to.cluster_id) {
     return refuse(
-        fmt::format("{} and {} belong to the same cluster", from.address(), to.address()));
-  if (flags.is_on("dry-run")) {
-    CONCLAVE_TRY_ASSIGN(const std::int64_t keys, from.count_keys());
-    terminal.out << fmt::format("{} would be copied. Nothing was written.\n",
-                                counted(static_cast<std::uint64_t>(keys), "key"));
-    return exit_ok;
+        fmt::format("{} and {} belong to the same cluster", words.front(), to.store.address()));
   }
-  // Without a source, the request changes nothing.
-  const auto probe =
-      to.call<api::etcd::ImportResponse>(api::etcd::import_path, api::etcd::ImportRequest{});
-  if (!probe && probe.error().code != ErrorCode::not_found) return std::unexpected(probe.error());
-  const auto copied =
-      probe ? mirror_etcd(terminal, {from, to, source.cluster_id}, flags.is_on("once"))
-            : copy_to_etcd(terminal, from, source.revision, to);
-  if (copied) return report_comparison(terminal, from, to, *copied, probe.has_value());
-  if (probe && copied.error().code == ErrorCode::unavailable) {
-    terminal.err << fmt::format(
-        "{0} refuses writes until an import has finished. Run this one again, or if the old "
-        "cluster is gone for good: conclave import -finish {0}\n",
-        to.address());
-  }
-  return std::unexpected(copied.error());
+  return EtcdImport(terminal, flags, from, to).run();
 }
 
 }  // namespace conclave::cli

@@ -1,0 +1,113 @@
+#include "cli/commands/import/etcd/etcd_ends.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ostream>
+#include <utility>
+
+#include "api/etcd/interval.h"
+#include "base/core/humanize.h"
+#include "cli/commands/client_flags.h"
+#include "cli/commands/import/consul/import_run.h"
+#include "cli/commands/import/etcd/etcd_copy.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr std::string_view default_destination = "etcd://127.0.0.1:2379";
+
+/// `prefix`: "from-" for the source, which never gets the token of the destination.
+Result<EtcdCredentials> credentials_of(Terminal& terminal, const ParsedFlags& flags,
+                                       const std::string& prefix) {
+  CONCLAVE_TRY_ASSIGN(const ClientOptions options, read_client_options(flags, terminal));
+  const bool is_source = !prefix.empty();
+  const auto user =
+      terminal.environment(is_source ? "CONCLAVE_IMPORT_FROM_USER" : "CONCLAVE_IMPORT_USER");
+  EtcdCredentials credentials{.user = flags.value(prefix + "user").value_or(user.value_or("")),
+                              .token = is_source ? flags.text("from-token") : options.token,
+                              .tls = options.tls};
+  TlsOptions& tls = credentials.tls;
+  tls.ca_file = flags.value(prefix + "ca-file").value_or(tls.ca_file);
+  tls.certificate_file = flags.value(prefix + "client-cert").value_or(tls.certificate_file);
+  tls.key_file = flags.value(prefix + "client-key").value_or(tls.key_file);
+  return credentials;
+}
+
+/// Without a source, the request changes nothing. A destination that lacks keys answers it too.
+Result<api::etcd::ImportResponse> probe_import(EtcdStore& store) {
+  return store.call<api::etcd::ImportResponse>(api::etcd::import_path, api::etcd::ImportRequest{});
+}
+
+}  // namespace
+
+Result<EtcdSource> open_etcd_source(Terminal& terminal, const ParsedFlags& flags,
+                                    const std::string& name) {
+  if (!name.contains("://")) return EtcdSource::of_file(name);
+  CONCLAVE_TRY_ASSIGN(const EtcdCredentials credentials, credentials_of(terminal, flags, "from-"));
+  CONCLAVE_TRY_ASSIGN(EtcdStore store, EtcdStore::open(name, credentials));
+  const std::string directory = terminal.environment("TMPDIR").value_or("");
+  return EtcdSource::of_store(std::move(store), directory.empty() ? "/tmp" : directory);
+}
+
+Result<EtcdDestination> open_etcd_destination(Terminal& terminal, const ParsedFlags& flags,
+                                              std::size_t position) {
+  const std::vector<std::string>& words = flags.positionals();
+  CONCLAVE_TRY_ASSIGN(const EtcdCredentials own, credentials_of(terminal, flags, ""));
+  CONCLAVE_TRY_ASSIGN(const EtcdCredentials sources, credentials_of(terminal, flags, "from-"));
+  CONCLAVE_TRY_ASSIGN(
+      EtcdStore store,
+      EtcdStore::open(position < words.size() ? words[position] : default_destination, own));
+  auto probe = probe_import(store);
+  if (!probe && probe.error().code == ErrorCode::denied && own.user.empty() &&
+      !sources.user.empty() && store.log_in_as(sources.user))
+    probe = probe_import(store);
+  if (!probe && probe.error().code != ErrorCode::not_found) return std::unexpected(probe.error());
+  CONCLAVE_TRY_ASSIGN(const auto header,
+                      probe ? Result<api::etcd::ResponseHeader>(probe->header) : store.header());
+  const auto status =
+      store.call<api::etcd::ImportStatus>(api::etcd::import_status_path, api::etcd::EmptyMessage{});
+  if (!status && status.error().code != ErrorCode::not_found)
+    return std::unexpected(status.error());
+  return EtcdDestination{std::move(store), probe.has_value(), header.cluster_id, header.revision,
+                         status ? std::optional(*status) : std::nullopt};
+}
+
+Result<int> finish_etcd_import(Terminal& terminal, EtcdDestination& to) {
+  const bool lacked_keys = !to.store.header();
+  CONCLAVE_TRY_ASSIGN(const std::int64_t revision, send_import(to.store, {.finishes = true}));
+  terminal.out << fmt::format("{} accepts writes, at revision {}.\n", to.store.address(), revision);
+  // The revision rises only if finishing has published one that was not copied completely.
+  if (!lacked_keys && revision == to.revision) return exit_ok;
+  terminal.out << "Keys are missing: the import ended before it had copied a whole revision. If "
+                  "the old cluster still exists, empty the destination and import again.\n";
+  return exit_differs;
+}
+
+Result<int> abort_etcd_import(Terminal& terminal, EtcdDestination& to) {
+  if (!to.status) return refuse("-abort needs a Conclave of release 0.4.0 or later");
+  if (to.status->import_source == 0)
+    return refuse(to.store.address() + " has no unfinished import, so nothing was changed");
+  // Clients cannot grant leases during an import, so all of these are the import's.
+  CONCLAVE_TRY_ASSIGN(const auto leases, to.store.list_leases());
+  const std::string zero(api::etcd::zero_byte);
+  CONCLAVE_TRY(send_import(
+      to.store, {.revision = std::max(to.revision, to.status->import_revision) + 1,
+                 .replaces = api::etcd::DeleteRangeRequest{.key = zero, .range_end = zero},
+                 .publishes = true,
+                 .skips_history = true,
+                 .finishes = true}));
+  for (const api::etcd::LeaseId& lease : leases) {
+    const auto revoked =
+        to.store.call<api::etcd::HeaderResponse>("/etcdserverpb.Lease/LeaseRevoke", lease);
+    // It may have expired.
+    if (!revoked && revoked.error().code != ErrorCode::failed)
+      return std::unexpected(revoked.error());
+  }
+  terminal.out << fmt::format(
+      "Deleted {}. {} is empty and accepts writes. Users and roles stay as they are.\n",
+      counted(to.status->keys, "key"), to.store.address());
+  return exit_ok;
+}
+
+}  // namespace conclave::cli

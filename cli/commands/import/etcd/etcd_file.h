@@ -1,0 +1,26 @@
+#pragma once
+
+/// A snapshot of etcd on disk, mapped into memory and checked.
+
+#include <memory>
+#include <string>
+
+#include "api/formats/etcd/snapshot_reader.h"
+#include "base/core/result.h"
+#include "cli/commands/import/etcd/etcd_store.h"
+
+namespace conclave::cli {
+
+struct EtcdFile {
+  std::shared_ptr<const void> mapping;  ///< What `snapshot` borrows from.
+  api::etcd::Snapshot snapshot;
+};
+
+/// `path`: a snapshot, a member's database, or its data directory. A database that a running etcd
+/// has open is refused, and so is a directory whose WAL has writes that its database lacks.
+Result<EtcdFile> read_etcd_file(const std::string& path);
+
+/// Saves a snapshot of the store to a file without a name in `directory`. It needs root.
+Result<EtcdFile> download_etcd_file(EtcdStore& store, const std::string& directory);
+
+}  // namespace conclave::cli
