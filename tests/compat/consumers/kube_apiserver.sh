@@ -12,6 +12,11 @@ openssl genrsa -out "$KUBE/accounts.key" 2048 2>/dev/null
 KUBE_CURL=(curl -sN --noproxy '*' --cacert "$KUBE/certs/apiserver.crt"
   -H "Authorization: Bearer $KUBE_TOKEN")
 
+certificate() {  # name [arguments of openssl req]
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj "/CN=$1" \
+    -keyout "$KUBE/$1.key" -out "$KUBE/$1.crt" "${@:2}" 2>/dev/null
+}
+
 start_apiserver() {  # etcd-urls [flags]
   "${CLEAN[@]}" kube-apiserver --etcd-servers "$1" --bind-address 127.0.0.1 \
     --advertise-address 127.0.0.1 --cert-dir "$KUBE/certs" --endpoint-reconciler-type none \
@@ -60,6 +65,10 @@ create_thirty_maps() {
 create_event() {
   same "an event" e "$(post $EVENTS \
     '{"metadata": {"name": "e"}, "involvedObject": {"namespace": "trial"}}' | jq -r .metadata.name)"
+}
+objects_in() {  # collection...
+  local collection
+  for collection in "$@"; do ask '.items[]' "$collection"; done
 }
 version_of() { ask .metadata.resourceVersion "$1?limit=1"; }  # collection
 

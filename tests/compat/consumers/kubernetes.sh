@@ -17,10 +17,6 @@ metric() {  # pattern
   kube /metrics |
     awk -v line="$1" '$0 ~ line { sum += $NF } END { print (sum > 0 ? "some" : "none") }'
 }
-objects_in() {  # collection...
-  local collection
-  for collection in "$@"; do ask '.items[]' "$collection"; done
-}
 
 check_writes() {
   local n writers=()
@@ -174,10 +170,6 @@ start_etcd() {  # name address
   expect "a real etcd runs" ok 60 curl -s -m 5 --noproxy '*' "http://$2:2379/readyz" || exit 1
 }
 
-certificate() {  # name [arguments of openssl req]
-  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj "/CN=$1" \
-    -keyout "$KUBE/$1.key" -out "$KUBE/$1.crt" "${@:2}" 2>/dev/null
-}
 start_cluster_with_tls() {
   local signed=(-CA "$KUBE/ca.crt" -CAkey "$KUBE/ca.key" -addext basicConstraints=CA:FALSE)
   certificate ca
@@ -236,7 +228,7 @@ moving() {
   stop apiserver KILL
 
   start_etcd empty-etcd $empty
-  succeeds "the copy back into an empty etcd" "${CLEAN[@]}" "$CONCLAVE_BINARY" import \
+  succeeds "the copy back into an empty etcd" "${CLEAN[@]}" "$CONCLAVE_BINARY" import -allow-open \
     -from-ca-file "$KUBE/ca.crt" -from-client-cert "$KUBE/client.crt" \
     -from-client-key "$KUBE/client.key" "etcds://$ETCD_HOSTS" "etcd://$empty:2379"
   stop empty-etcd

@@ -2,6 +2,7 @@
 //
 // operate: topics, records, configuration, ACLs, the controller's shutdown, and the loss of its
 // successor's session. move: the brokers keep running while kafka-move.sh replaces the servers.
+// return: the same while round-trip.sh replaces them twice.
 // endure: they keep their sessions while shared-cluster.sh runs careless clients.
 
 import java.nio.file.*;
@@ -168,7 +169,8 @@ public class KafkaCheck {
     return all;
   }
 
-  static void move() throws Exception {
+  /** Returns the registrations, which have outlived the move. */
+  static List<Object> moveIn() throws Exception {
     startAll();
     stage("first-import");
     createTopic("between", 2);
@@ -186,7 +188,21 @@ public class KafkaCheck {
     consume(300);
     Thread.sleep(brokers[0].config().zkSessionTimeoutMs() * 3 / 2);
     until("and still the same after the session timeout", () -> registrations().equals(before));
+    return before;
+  }
 
+  static void moveInAndBack() throws Exception {
+    var before = moveIn();
+    stage("move-back");
+    until("the same registrations after the way back", () -> registrations().equals(before));
+    until("the topic from in between is there", () -> brokers[0].zkClient().topicExists("after"));
+    createTopic("back", 2);
+    produce(300);
+    consume(100);
+  }
+
+  static void move() throws Exception {
+    moveIn();
     int first = controller();
     long epoch = brokers[first].kafkaController().brokerEpoch();
     brokers[first].shutdown();
@@ -269,6 +285,8 @@ public class KafkaCheck {
     try {
       if (args[0].equals("move"))
         move();
+      else if (args[0].equals("return"))
+        moveInAndBack();
       else if (args[0].equals("endure"))
         endure();
       else
