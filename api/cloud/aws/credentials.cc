@@ -4,6 +4,7 @@
 
 #include "api/cloud/aws/profile.h"
 #include "api/cloud/aws/query.h"
+#include "api/cloud/aws/retry.h"
 #include "api/codec/json_path.h"
 #include "base/core/text.h"
 #include "base/run/environment.h"
@@ -39,7 +40,7 @@ Task<Result<std::string>> ask_metadata(Loop* loop, std::string method, std::stri
   request.headers = std::move(headers);
   request.timeout = metadata_timeout;
   request.body_bytes_max = credentials_bytes_max;
-  CONCLAVE_CO_TRY_ASSIGN(const auto response, co_await http_call(*loop, std::move(request)));
+  CONCLAVE_CO_TRY_ASSIGN(const auto response, co_await call_with_retries(loop, std::move(request)));
   if (response.status == 200) co_return std::string(trim_spaces(response.body));
   co_return fail(ErrorCode::failed, fmt::format("{} answered {}", url, response.status));
 }

@@ -4,6 +4,7 @@
 #include <boost/algorithm/string/replace.hpp>
 
 #include "api/cloud/aws/profile.h"
+#include "api/cloud/aws/retry.h"
 #include "api/http/target.h"
 #include "base/run/clock.h"
 #include "base/run/environment.h"
@@ -51,7 +52,7 @@ Task<Result<Xml>> call(Loop* loop, Query query) {
   if (!query.credentials.access_key_id.empty()) {
     CONCLAVE_CO_TRY(sign(request, query.credentials, query.scope, system_clock().wall_now()));
   }
-  CONCLAVE_CO_TRY_ASSIGN(const auto response, co_await http_call(*loop, request));
+  CONCLAVE_CO_TRY_ASSIGN(const auto response, co_await call_with_retries(loop, request));
   std::optional<XmlDocument> xml = parse_xml(response.body, Spaces::trim);
   if (response.status == 200 && xml) co_return std::move(xml->root);
   co_return fail(ErrorCode::failed, fmt::format("{} answered {}{}", request.url, response.status,

@@ -122,6 +122,16 @@ TEST_F(S3StoreTest, only_a_missing_key_is_not_found) {
   EXPECT_TRUE(requests().empty());
 }
 
+TEST_F(S3StoreTest, temporary_redirect_is_followed_on_the_same_host_but_not_into_another_scheme) {
+  ScriptedService other({answer(200, "bytes")}, {});
+  const auto redirect = [](const std::string& url) {
+    return fault(307, "TemporaryRedirect", "Text.", "Location: " + url + "/b/a\r\n");
+  };
+  EXPECT_FALSE(serve({redirect("https" + other.url().substr(4))}).get("a"));
+  EXPECT_EQ(serve({redirect(other.url())}).get("a"), "bytes");
+  ASSERT_EQ(other.finish().size(), 1u);
+}
+
 TEST_F(S3StoreTest, lasting_faults_have_hints_and_no_secrets) {
   const std::pair<std::string, const char*> cases[] = {
       {fault(301, "PermanentRedirect", "", "x-amz-bucket-region: eu-west-1\r\n"),
