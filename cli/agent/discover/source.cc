@@ -9,6 +9,7 @@
 #include "base/core/parse_bool.h"
 #include "base/core/text.h"
 #include "cli/agent/discover/providers.h"
+#include "cli/agent/discover/source_warnings.h"
 
 namespace conclave::cli::discover {
 namespace {
@@ -37,8 +38,8 @@ std::vector<std::string_view> names_in(std::string_view list) {
   return names;
 }
 
-/// Splits at white space. Quotes keep it, and a backslash between them escapes a character.
-Result<std::vector<std::string>> split_words(std::string_view text) {
+/// Splits at white space. `quotes` keep it. Between double ones, a backslash is an escape.
+Result<std::vector<std::string>> split_words(std::string_view text, std::string_view quotes) {
   std::vector<std::string> words;
   bool is_in_word = false;
   char quote = 0;
@@ -47,7 +48,7 @@ Result<std::vector<std::string>> split_words(std::string_view text) {
     const bool is_gap = quote == 0 && static_cast<unsigned char>(c) <= ' ';
     if (!std::exchange(is_in_word, !is_gap) && !is_gap) words.emplace_back();
     if (is_gap) continue;
-    if (quote == 0 && (c == '"' || c == '\'')) {
+    if (quote == 0 && quotes.contains(c)) {
       quote = c;
     } else if (quote != 0 && c == quote) {
       quote = 0;
@@ -81,20 +82,9 @@ std::unexpected<Error> not_built_in(std::string_view what, std::string_view prov
 }
 
 Result<void> check_arguments(const Provider& provider, const Source& source) {
-  std::vector<std::string_view> known = names_in(provider.required);
-  for (const std::string_view name : known) {
+  for (const std::string_view name : names_in(provider.required)) {
     if (!source.argument(name).empty()) continue;
     return refuse(fmt::format("provider={} needs {}", provider.name, name));
-  }
-  std::ranges::copy(names_in(provider.optional), std::back_inserter(known));
-  for (const auto& [name, value] : source.arguments) {
-    if (std::ranges::find(known, name) != known.end()) continue;
-    return refuse(fmt::format("provider={} has no argument {}: it has {}", provider.name,
-                              is_plain_name(name) ? name : "of that name", fmt::join(known, ", ")));
-  }
-  const std::string type = source.argument("addr_type");
-  if (!type.empty() && type != "private_v4" && type != "public_v4" && type != "public_v6") {
-    return refuse("addr_type must be private_v4, public_v4 or public_v6");
   }
   const std::string host_network = source.argument("host_network");
   if (!host_network.empty() && !parse_bool(host_network)) {
@@ -104,6 +94,53 @@ Result<void> check_arguments(const Provider& provider, const Source& source) {
     return refuse("access_key_id and secret_access_key must be given together");
   }
   return {};
+}
+
+/// Makes one word of `name = value`, `name =value` and `name= value`. In `a= b=c`, a stays empty.
+std::vector<std::string> join_at_equals(const std::vector<std::string>& words) {
+  std::vector<std::string> joined;
+  bool follows_equals = false;
+  for (const std::string& word : words) {
+    const std::string_view last = joined.empty() ? "=." : std::string_view(joined.back());
+    const bool is_rest = !last.contains('=') && word.starts_with('=');
+    const bool is_value =
+        follows_equals || (last.find('=') + 1 == last.size() && !word.contains('='));
+    if (!is_rest && !is_value) joined.emplace_back();
+    joined.back() += word;
+    follows_equals = is_rest && word == "=";
+  }
+  return joined;
+}
+
+Result<Source> parse_provider(std::string_view entry, std::string_view quotes) {
+  CONCLAVE_TRY_ASSIGN(const std::vector<std::string> words, split_words(entry, quotes));
+  Source source;
+  for (const std::string& word : join_at_equals(words)) {
+    const std::size_t equals = word.find('=');
+    if (equals == 0 || equals == word.npos) {
+      return refuse("expected name=value; put a value with spaces in double quotes");
+    }
+    if (!source.arguments.emplace(word.substr(0, equals), word.substr(equals + 1)).second) {
+      return refuse("an argument is given twice");
+    }
+  }
+  source.provider = source.argument("provider");
+  source.arguments.erase("provider");
+  if (!is_plain_name(source.provider)) {
+    return refuse(
+        "expected provider=NAME and name=value, separated by spaces and without quotes around the "
+        "whole entry");
+  }
+  const Provider* provider = std::ranges::find(providers, source.provider, &Provider::name);
+  if (provider == std::end(providers) || source.provider == "exec") {
+    return not_built_in("provider=" + source.provider, source.provider);
+  }
+  const std::string service = source.argument("service");
+  if (source.provider == "aws" && !service.empty() && service != "ec2") {
+    return not_built_in("provider=aws with a service other than ec2", source.provider);
+  }
+  CONCLAVE_TRY(check_arguments(*provider, source));
+  return source;
 }
 
 Task<Result<Hosts>> addresses_of(Loop* loop, Source source, std::int64_t default_port) {
@@ -139,41 +176,39 @@ bool is_source(std::string_view entry) {
 }
 
 Result<Source> parse_source(std::string_view entry) {
+  constexpr std::string_view shell_quotes = "\"'";
   entry = trim_spaces(entry);
-  Source source;
   if (entry.starts_with(exec_prefix)) {
-    source.provider = "exec";
-    CONCLAVE_TRY_ASSIGN(source.command, split_words(entry.substr(exec_prefix.size())));
+    Source source{.provider = "exec"};
+    CONCLAVE_TRY_ASSIGN(source.command,
+                        split_words(entry.substr(exec_prefix.size()), shell_quotes));
     if (source.command.empty()) return refuse("exec= needs a program");
     return source;
   }
-  CONCLAVE_TRY_ASSIGN(const std::vector<std::string> words, split_words(entry));
-  for (const std::string& word : words) {
-    const std::size_t equals = word.find('=');
-    if (equals == 0 || equals == word.npos) {
-      return refuse("expected name=value; put a value with spaces in double quotes");
-    }
-    if (!source.arguments.emplace(word.substr(0, equals), word.substr(equals + 1)).second) {
-      return refuse("an argument is given twice");
-    }
-  }
-  source.provider = source.argument("provider");
-  source.arguments.erase("provider");
-  if (!is_plain_name(source.provider)) {
-    return refuse(
-        "expected provider=NAME and name=value, separated by spaces and without quotes around the "
-        "whole entry");
-  }
+  Result<Source> source = parse_provider(entry, shell_quotes);
+  if (source) return source;
+  // In Consul, an apostrophe is an ordinary character.
+  Result<Source> literal = parse_provider(entry, "\"");
+  return literal ? literal : source;
+}
+
+std::vector<std::string> warnings_of(const Source& source) {
   const Provider* provider = std::ranges::find(providers, source.provider, &Provider::name);
-  if (provider == std::end(providers) || source.provider == "exec") {
-    return not_built_in("provider=" + source.provider, source.provider);
+  std::vector<std::string_view> known = names_in(provider->required);
+  std::ranges::copy(names_in(provider->optional), std::back_inserter(known));
+  std::vector<std::string> warnings;
+  for (const auto& [name, value] : source.arguments) {
+    if (std::ranges::find(known, name) == known.end()) {
+      warnings.push_back(fmt::format("provider={} has no argument {}, so it is ignored: it has {}",
+                                     provider->name, is_plain_name(name) ? name : "of that name",
+                                     fmt::join(known, ", ")));
+    } else if (name == "addr_type" && !value.empty() && value != "private_v4" &&
+               value != "public_v4" && value != "public_v6") {
+      warnings.emplace_back(
+          "addr_type must be private_v4, public_v4 or public_v6, so private_v4 is used");
+    }
   }
-  const std::string service = source.argument("service");
-  if (source.provider == "aws" && !service.empty() && service != "ec2") {
-    return not_built_in("provider=aws with a service other than ec2", source.provider);
-  }
-  CONCLAVE_TRY(check_arguments(*provider, source));
-  return source;
+  return warnings;
 }
 
 Task<Found> find_servers(Loop* loop, std::vector<Source> sources, std::int64_t default_port) {

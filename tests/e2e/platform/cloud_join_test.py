@@ -107,6 +107,32 @@ class Aws(Joining):
         expect(("GIVEN", "sa-east-1", None),
                "region=sa-east-1 access_key_id=GIVEN secret_access_key=s3cret")
 
+    def test_a_throttled_service_is_asked_again_and_the_ca_bundle_applies(self):
+        self.certificates("server")
+        tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+        tls.load_cert_chain(self.scratch / "dc1-server-consul-0.pem",
+                            self.scratch / "dc1-server-consul-0-key.pem")
+        faults = []
+
+        def answer(request):
+            return faults.pop() if faults else self.answer(request)
+
+        def expect(key):
+            faults.extend([(503, ""), (429, ""), (400, "<Code>Throttling</Code>")])
+            agent = self.join_aws("region=a regoin=b").wait_until_listed()
+            self.assertEqual((self.calls[-1][0], faults), (key, []))
+            self.assertNotIn(" answered ", agent.log())
+            self.assertIn("has no argument regoin", agent.log())
+        os.environ.update(
+            AWS_CONTAINER_CREDENTIALS_FULL_URI=f"http://127.0.0.1:{self.serve(answer)}/container",
+            AWS_CONTAINER_AUTHORIZATION_TOKEN="pod")
+        expect("CONTAINER")
+        os.environ.update(AWS_ENDPOINT_URL_STS=f"https://127.0.0.1:{self.serve(answer, tls)}",
+                          AWS_CA_BUNDLE=str(self.scratch / "consul-agent-ca.pem"),
+                          AWS_WEB_IDENTITY_TOKEN_FILE=self.file("jwt", "jwt"),
+                          AWS_ROLE_ARN="arn:role")
+        expect("WEB")
+
     def test_failures_are_explained_without_secrets(self):
         self.expect_log(self.join_aws("access_key_id=WRONG secret_access_key=s3cret"),
                         "answered 401: AuthFailure: no such key")

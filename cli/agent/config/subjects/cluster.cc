@@ -6,6 +6,7 @@
 #include "base/core/text.h"
 #include "cli/agent/config/address_templates.h"
 #include "cli/agent/config/subjects/subjects.h"
+#include "cli/agent/discover/source_warnings.h"
 
 namespace conclave::cli::subjects {
 namespace {
@@ -82,6 +83,11 @@ constexpr KeyRule cluster_keys[] = {
     {"start_join_wan", text_list, "alias of retry_join_wan", Flag{"join-wan"}, per_node},
 };
 
+void warn_of_source(Settings& settings, const std::string& place, const discover::Source& source) {
+  for (const std::string& warning : discover::warnings_of(source))
+    settings.warn(fmt::format("{}: {}", place, warning));
+}
+
 /// Moves the entries of `config.retry_join` that are not addresses to `config.join_sources`. A
 /// provider that Conclave lacks is a warning, unless the node then has no way to join.
 Result<void> fill_join_sources(Settings& settings, AgentConfig& config) {
@@ -91,6 +97,7 @@ Result<void> fill_join_sources(Settings& settings, AgentConfig& config) {
     if (!discover::is_source(entry)) {
       config.retry_join.push_back(std::move(entry));
     } else if (auto source = discover::parse_source(entry)) {
+      warn_of_source(settings, place, *source);
       config.join_sources.push_back(std::move(*source));
     } else if (source.error().code == ErrorCode::unavailable) {
       lacking = source.error();
@@ -105,9 +112,11 @@ Result<void> fill_join_sources(Settings& settings, AgentConfig& config) {
   return {};
 }
 
-Result<void> add_wan_entry(const std::string& entry, AgentConfig& config) {
+Result<void> add_wan_entry(const std::string& entry, Settings& settings, std::string_view path,
+                           AgentConfig& config) {
   if (discover::is_source(entry)) {
     CONCLAVE_TRY_ASSIGN(auto source, discover::parse_source(entry));
+    warn_of_source(settings, settings.place_of(path), source);
     config.wan.join_sources.push_back(std::move(source));
     return {};
   }
@@ -126,7 +135,7 @@ void fill_wan_joins(Settings& settings, AgentConfig& config) {
       settings.ignore(path, expanded.error().message);
     } else {
       for (const std::string& entry : entries) {
-        const auto added = add_wan_entry(entry, config);
+        const auto added = add_wan_entry(entry, settings, path, config);
         if (!added) {
           settings.warn(fmt::format("{}: an entry is ignored: {}", settings.place_of(path),
                                     added.error().message));
