@@ -14,6 +14,7 @@
 
 #include "api/codec/encoding.h"
 #include "base/core/text.h"
+#include "cli/agent/config/foreign_files.h"
 
 namespace conclave::cli {
 namespace {
@@ -134,8 +135,12 @@ Result<void> read_config_file(const std::string& path, ForcedFormat format, Sett
   CONCLAVE_TRY_ASSIGN(const std::string text, read_whole(path));
   // An empty file is an empty configuration.
   if (trim_spaces(api::without_byte_order_mark(text)).empty()) return {};
-  return read_config_text(
+  Result<void> read = read_config_text(
       text, format.value_or(json ? api::hcl::Format::json : api::hcl::Format::hcl), path, settings);
+  if (read) return read;
+  const std::string advice = advice_for_foreign_file(path, text);
+  if (!advice.empty()) read.error().message += ". " + advice;
+  return read;
 }
 
 Result<void> read_config_path(const std::string& path, ForcedFormat format, Settings& settings) {

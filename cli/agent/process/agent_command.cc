@@ -16,6 +16,7 @@
 #include "cli/agent/process/surroundings.h"
 #include "cli/commands/flags.h"
 #include "cli/commands/reload_report.h"
+#include "cli/convert/etcd/sources.h"
 #include "cli/offline/node_security.h"
 
 namespace conclave::cli {
@@ -81,6 +82,16 @@ Result<void> check_unit(const Terminal& terminal, AgentConfig& config) {
   return {};
 }
 
+/// A unit or a pod that once ran etcd may still have its variables, which have no effect here.
+void warn_of_etcd_variables(const Terminal& terminal, AgentConfig& config) {
+  std::string names;
+  for (const convert::Setting& given : convert::etcd_variables(terminal.environment))
+    names += (names.empty() ? "" : ", ") + given.name;
+  if (!config.server || names.empty()) return;
+  config.warnings.push_back("Conclave does not read etcd's variables (" + names +
+                            "): turn them into a configuration with `conclave convert etcd`");
+}
+
 /// What an earlier exchange with the cluster has left in the data directory.
 Result<ClusterPart> read_cluster_part(const std::string& data_dir) {
   if (data_dir.empty()) return ClusterPart{};
@@ -119,6 +130,7 @@ int run_agent(const Invocation& call) {
     if (!config) return refuse_to_start(terminal, config.error().message, json);
     if (config->retry_join.empty()) config->retry_join = *servers;
   }
+  warn_of_etcd_variables(terminal, *config);
   const auto certified = get_first_certificate(*config, tell);
   if (!certified) return refuse_to_start(terminal, certified.error().message, json);
   if (*certified) use_own_certificate(*config, config->data_dir);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/core/text.h"
+#include "cli/agent/config/cipher_suites.h"
 #include "cli/agent/config/subjects/subjects.h"
 
 namespace conclave::cli::subjects {
@@ -292,3 +293,7 @@ Result<void> settle_tls(Settings& settings, AgentConfig& config) {
 constinit const Subject tls_subject{"TLS", tls_keys, settle_tls};
 
 }  // namespace conclave::cli::subjects
+
+bool conclave::cli::is_known_cipher_suite(std::string_view name) {
+  return std::ranges::count(subjects::suite_names, name, &subjects::SuiteName::standard) > 0;
+}

@@ -1,0 +1,48 @@
+#include "cli/agent/config/foreign_files.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace conclave::cli {
+namespace {
+
+struct ForeignKind {
+  std::string_view what;
+  std::string_view command;  ///< The path follows it.
+  std::string_view marks;    ///< One of these words is in such a file.
+};
+
+constexpr ForeignKind foreign_kinds[] = {
+    {"a JAAS file", "zookeeper zoo.cfg -jaas", "LoginModule"},
+    {"a configuration of ZooKeeper", "zookeeper", "tickTime clientPort dataDir secureClientPort"},
+    {"a configuration of etcd", "etcd",
+     "listen-client-urls advertise-client-urls initial-cluster data-dir: -transport-security"},
+    {"the environment of etcd", "etcd -env-file", "ETCD_NAME ETCD_DATA_DIR ETCD_LISTEN_"},
+};
+
+bool has_any_mark(std::string_view text, std::string_view marks) {
+  while (!marks.empty()) {
+    const std::string_view mark = marks.substr(0, marks.find(' '));
+    if (text.contains(mark)) return true;
+    marks.remove_prefix(std::min(mark.size() + 1, marks.size()));
+  }
+  return false;
+}
+
+}  // namespace
+
+std::string advice_for_foreign_file(const std::string& path, std::string_view text) {
+  // Such a file is Conclave's, even if a comment or a service in it mentions these words.
+  if (path.ends_with(".hcl") || path.ends_with(".json")) return "";
+  std::string ascii(text);
+  std::erase(ascii, '\0');  // UTF-16
+  for (const auto& [what, command, marks] : foreign_kinds) {
+    if (!has_any_mark(ascii, marks)) continue;
+    return fmt::format("This looks like {}: convert it with `conclave convert {} {}`", what,
+                       command, path);
+  }
+  return "";
+}
+
+}  // namespace conclave::cli

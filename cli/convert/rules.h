@@ -1,0 +1,49 @@
+#pragma once
+
+/// Tables that say what becomes of each setting, and what both conversions share. Pure.
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "cli/convert/conversion.h"
+#include "cli/convert/setting.h"
+
+namespace conclave::cli::convert {
+
+/// A row of docs/converting.md.
+struct Rule {
+  std::string_view names;  ///< Separated by spaces. A final `*` stands for any ending.
+  Fate fate;
+  std::string_view text;             ///< Conclave's keys, or the reason, or what to do instead.
+  std::string_view inert = "false";  ///< With these values, the setting asks for nothing.
+};
+
+std::span<const Rule> etcd_rules();
+std::span<const Rule> zookeeper_rules();
+
+/// The first rule with that name, or null.
+const Rule* find_rule(std::span<const Rule> rules, std::string_view name);
+
+/// Adds a note for each setting that is neither carried over nor inert. An unknown setting counts
+/// as one that restricts access, because it may.
+Result<void> apply_rules(std::span<const Rule> rules, const SettingList& settings, Conversion& out);
+
+/// Sets `key` to the setting's number. Beyond the key's range, it takes the nearest limit and adds
+/// a note.
+void set_number(const Setting& setting, std::int64_t number, const std::string& key,
+                Conversion& out);
+
+/// Sets tls_cipher_suites of a `section` such as "tls.etcd" to those of the setting that Conclave
+/// has. Call it after tls_min_version is set.
+void set_cipher_suites(const Setting& setting, const std::string& section, Conversion& out);
+
+/// Returns the IP address of `host`, if it is one or is "localhost".
+std::optional<std::string> ip_address_of(const std::string& host);
+
+/// Whether `host` is an IP address, or has only the characters of a host name.
+bool is_host(const std::string& host);
+
+}  // namespace conclave::cli::convert

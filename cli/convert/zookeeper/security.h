@@ -1,0 +1,21 @@
+#pragma once
+
+/// Converts ZooKeeper's TLS, its JAAS file and its super users. Pure.
+
+#include <string>
+
+#include "base/core/result.h"
+#include "cli/convert/conversion.h"
+#include "cli/convert/setting.h"
+
+namespace conclave::cli::convert {
+
+/// `port` is the setting secureClientPort.
+Result<void> convert_zookeeper_tls(const SettingList& settings, const Setting& port,
+                                   Conversion& out);
+
+/// `jaas_file` is empty if there is none.
+Result<void> convert_zookeeper_logins(const SettingList& settings, const std::string& jaas_file,
+                                      const ReadFile& read, Conversion& out);
+
+}  // namespace conclave::cli::convert
