@@ -28,6 +28,7 @@ start_containerd() {
   mkdir "$WORK/cni"
   echo '{"cniVersion": "0.4.0", "name": "pods", "plugins": [{"type": "bridge", "bridge": "pods",
     "isGateway": true, "ipam": {"type": "host-local", "subnet": "10.244.0.0/24",
+    "routes": [{"dst": "10.96.0.1/32"}],
     "dataDir": "/run/cni-addresses"}}]}' >"$WORK/cni/pods.conflist"
   cat >"$WORK/containerd.toml" <<END
 version = 2
@@ -70,6 +71,10 @@ start_node() {
   ip link add pods type bridge
   ip address add $GATEWAY/24 dev pods
   ip link set pods up
+  # In place of kube-proxy, for the Service `kubernetes`.
+  ip address add 10.96.0.1/32 dev pods
+  background api systemd-socket-activate --listen 10.96.0.1:443 \
+    /lib/systemd/systemd-socket-proxyd 127.0.0.1:6443
 
   start_containerd
   background controllers kube-controller-manager --kubeconfig "$KUBECONFIG" --leader-elect=false \

@@ -5,7 +5,9 @@ source tests/compat/consumers/kube_apiserver.sh
 source tests/packaging/podman.sh
 source tests/packaging/kubelet.sh
 
-ALL=(--set agent.enabled=true --set serviceMonitor.enabled=true
+ALL=(--set agent.enabled=true --set serviceMonitor.enabled=true --set etcd.enabled=true
+  --set zookeeper.enabled=true --set federation.enabled=true --set serviceAccount.create=true
+  --set ingress.enabled=true --set 'ingress.hosts={conclave.example}' --set commonLabels.team=a
   --set-json 'server.extraEnv=[{"name": "A", "value": "b"}]'
   --set-json 'agent.extraVolumes=[{"name": "more", "emptyDir": {}}]'
   --set-json 'agent.extraVolumeMounts=[{"name": "more", "mountPath": "/more"}]')
@@ -102,6 +104,8 @@ expect "one server may be evicted" 201 30 evict conclave-server-1
 same "a second may not" 429 "$(evict conclave-server-2)"
 succeeds "a rolling update" upgrade --set server.config.log_level=debug || explain
 stop_writing
+failed_hooks() { kubectl get events | grep FailedPreStopHook | cut -c1-250; }
+same "the hooks have reached the API server" "" "$(failed_hooks)" || explain
 same "all writes are there" "$WRITES" "$(managed server '/v1/kv/count/?keys' | jq length)"
 
 kubectl delete pods -l app.kubernetes.io/component=server >/dev/null
@@ -117,14 +121,39 @@ same "no container was restarted" 0 \
 
 succeeds "five servers" upgrade --set server.replicas=5 || explain
 expect "five voters" 5 60 voters
-same "fewer servers are refused" 1 "$(upgrade --set server.replicas=3 2>&1 | grep -c 'the quorum')"
 managed server "/v1/acl/token/$(https server /v1/acl/token/self \
   -H "X-Consul-Token: $(secret metrics-token)" | jq -r .AccessorID)" -X DELETE >/dev/null
-succeeds "back to three, as documented" env "token=$TOKEN" sh -ec \
-  "$(sed -n '/^kubectl scale/,/^helm upgrade/p' docs/kubernetes.md)"
-succeeds "they are updated" kubectl rollout status statefulset conclave-server
-expect "three voters" 3 60 voters
-same "a write" true "$(managed agent /v1/kv/a -X PUT)"
-expect "an upgrade creates a lost token again" 200 60 code_of server /metrics \
+settles() {  # servers
+  succeeds "they are updated" kubectl rollout status statefulset conclave-server || explain
+  expect "$1 voters" "$1" 60 voters
+  expect "a write" true 60 managed agent /v1/kv/b -X PUT -d "$1"
+}
+succeeds "a rollback to three" helm rollback conclave --wait --wait-for-jobs --timeout 8m || explain
+settles 3
+expect "it creates a lost token again" 200 60 code_of server /metrics \
   -H "X-Consul-Token: $(secret metrics-token)"
+
+helm get values conclave -o json >"$WORK/values.json"
+apply() {  # servers
+  helm template conclave packaging/helm -n trial -f "$WORK/values.json" \
+    --set "existingSecret=conclave,server.replicas=$1" |
+    kubectl apply --server-side --force-conflicts --field-manager helm -f - >/dev/null
+  expect "$1 pods, by helm template" "$1" 300 ask '.items | length' "$SERVER_PODS" || explain
+  settles "$1"
+}
+apply 1
+apply 3
+
+old=("$TOKEN" "$(secret agent-token)" "$(secret metrics-token)")
+succeeds "new tokens, as documented" sh -ec \
+  "$(sed -n '/^uuid()/,/^helm upgrade/p' docs/kubernetes.md)" || explain
+TOKEN=$(secret management-token)
+for token in "${old[@]}"; do
+  same "an old token is revoked" 403 \
+    "$(code_of server /v1/acl/token/self -H "X-Consul-Token: $token")"
+done
+succeeds "a larger volume for new servers, as documented" sh -ec \
+  "$(sed -n '/^kubectl delete statefulset/,/^helm upgrade/p' docs/kubernetes.md)" || explain
+settles 3
+same "the key is still there" kept "$(managed server '/v1/kv/a?raw')"
 passed || explain

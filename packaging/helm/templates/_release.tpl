@@ -14,6 +14,14 @@
 {{ include "conclave.name" . }}-server.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
+{{/* The service account of the servers. */}}
+{{- define "conclave.account" -}}
+{{- $account := .Values.serviceAccount | default dict }}
+{{- $own := print (include "conclave.name" .) "-server" }}
+{{- $isCreated := or $account.create $account.annotations }}
+{{- $account.name | default (ternary "default" $own (not $isCreated)) }}
+{{- end }}
+
 {{/* This and the following take (list $ component). */}}
 {{- define "conclave.selector" -}}
 app.kubernetes.io/name: conclave
@@ -22,16 +30,31 @@ app.kubernetes.io/component: {{ last . }}
 {{- end }}
 
 {{- define "conclave.labels" -}}
-{{ include "conclave.selector" . }}
-app.kubernetes.io/managed-by: {{ (first .).Release.Service }}
-app.kubernetes.io/version: {{ (first .).Chart.AppVersion | quote }}
+{{- $root := first . }}
+{{- $labels := include "conclave.selector" . | fromYaml }}
+{{- $_ := set $labels "app.kubernetes.io/managed-by" $root.Release.Service }}
+{{- $_ := set $labels "app.kubernetes.io/version" $root.Chart.AppVersion }}
+{{- merge $labels ($root.Values.commonLabels | default dict) | toYaml }}
 {{- end }}
 
 {{- define "conclave.metadata" -}}
-name: {{ include "conclave.name" (first .) }}-{{ last . }}
+{{- $name := print (include "conclave.name" (first .)) "-" (last .) }}
+{{- include "conclave.namedMetadata" (list (first .) $name (last .)) }}
+{{- end }}
+
+{{/* Takes (list $ name component). */}}
+{{- define "conclave.namedMetadata" -}}
+name: {{ index . 1 | quote }}
 namespace: {{ (first .).Release.Namespace | quote }}
 labels:
   {{- include "conclave.labels" . | nindent 2 }}
+{{- end }}
+
+{{/* Takes (list defaults overrides). Unlike `merge`, it lets false and 0 override. */}}
+{{- define "conclave.override" -}}
+{{- $result := first . }}
+{{- range $key, $value := last . }}{{ $_ := set $result $key $value }}{{ end }}
+{{- toJson $result }}
 {{- end }}
 
 {{/* What the pod security level `restricted` asks of a pod, and of a container. */}}
@@ -39,13 +62,12 @@ labels:
 automountServiceAccountToken: false
 # For a Service named consul, Kubernetes would set variables that look like ours.
 enableServiceLinks: false
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 100
-  runAsGroup: 1000
-  fsGroup: 1000
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: {type: RuntimeDefault}
+{{- $context := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" }}
+{{- $_ := set $context "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- if not .Values.openshift }}
+{{- $context = merge $context (dict "runAsUser" 100 "runAsGroup" 1000 "fsGroup" 1000) }}
+{{- end }}
+securityContext: {{ include "conclave.override" (list $context .Values.podSecurityContext) }}
 imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
 {{- end }}
 
@@ -53,10 +75,9 @@ imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
 image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: {drop: [ALL]}
+{{- $context := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true }}
+{{- $_ := set $context "capabilities" (dict "drop" (list "ALL")) }}
+securityContext: {{ include "conclave.override" (list $context .Values.securityContext) }}
 {{- end }}
 
 {{/* Takes (list $ VARIABLE key). */}}

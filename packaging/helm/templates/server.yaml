@@ -2,7 +2,9 @@
 {{- $server := list . "server" }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (print $name "-server") }}
 {{- if and $live (gt (int $live.spec.replicas) (int .Values.server.replicas)) }}
-{{- fail "Lowering server.replicas would cost the quorum: follow docs/kubernetes.md first" }}
+{{- if not (contains "kubernetes-api" (toJson $live.spec.template.spec.volumes)) }}
+{{- fail "The running pods cannot leave the quorum: upgrade first, then lower server.replicas" }}
+{{- end }}
 {{- end }}
 {{- include "conclave.configMap" $server }}
 ---
@@ -69,17 +71,16 @@ spec:
     {{- include "conclave.selector" $server | nindent 4 }}
   ports:
     - {name: https, port: 8501, targetPort: https}
+    {{- include "conclave.protocolServicePorts" . }}
 ---
 # For clients: the servers that are ready.
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}
-  namespace: {{ quote .Release.Namespace }}
-  labels:
-    {{- include "conclave.labels" (list . "api") | nindent 4 }}
+  {{- include "conclave.namedMetadata" (list . $name "api") | nindent 2 }}
 spec:
   selector:
     {{- include "conclave.selector" $server | nindent 4 }}
   ports:
     {{- include "conclave.clientPorts" . | nindent 4 }}
+    {{- include "conclave.protocolServicePorts" . }}

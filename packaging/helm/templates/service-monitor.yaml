@@ -6,10 +6,9 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  {{- include "conclave.metadata" (list $ $role) | nindent 2 }}
-    {{- with $.Values.serviceMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- $metadata := include "conclave.metadata" (list $ $role) | fromYaml }}
+  {{- $_ := mergeOverwrite $metadata.labels ($.Values.serviceMonitor.labels | default dict) }}
+  {{- toYaml $metadata | nindent 2 }}
 spec:
   # The alerts and dashboards expect the job `conclave`.
   jobLabel: app.kubernetes.io/name

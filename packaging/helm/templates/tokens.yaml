@@ -1,7 +1,9 @@
-# Creates the tokens that the Secret names. It is no hook, so that it runs while Helm waits. A Job
-# cannot be changed, so its name changes with the values.
+{{- if not (include "conclave.otherPrimary" .) }}
+# Creates the tokens that the Secret names, and revokes those that it named before. It is no hook,
+# so that it runs while Helm waits. A Job cannot be changed, so its name changes with the values.
 {{- $acl := list . "acl" }}
 {{- $stamp := print (toJson .Values) .Chart.Version .Chart.AppVersion .Release.Revision }}
+{{- $config := .Values.server.config | default dict }}
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -29,6 +31,9 @@ spec:
             - {name: CONSUL_TLS_SERVER_NAME, value: "server.{{ .Values.datacenter }}.consul"}
             - {name: CONSUL_CACERT, value: /consul/tls/ca.crt}
             - {name: ANONYMOUS_DISCOVERY, value: {{ quote .Values.anonymousDiscovery }}}
+            {{- $quorum := dig "autopilot" "min_quorum" .Values.server.replicas $config }}
+            - {name: MIN_QUORUM, value: {{ quote $quorum }}}
+            - {name: RESTART_WAIT_SECONDS, value: "240"}
             {{- $keys := dict "AGENT_TOKEN" "agent-token" "METRICS_TOKEN" "metrics-token" }}
             {{- range $variable, $key := set $keys "CONSUL_HTTP_TOKEN" "management-token" }}
             {{- include "conclave.secretVariable" (list $ $variable $key) | nindent 12 }}
@@ -43,3 +48,4 @@ spec:
           secret:
             secretName: {{ include "conclave.secret" . | quote }}
             items: [{key: ca.crt, path: ca.crt}]
+{{- end }}
