@@ -3,7 +3,10 @@
 // `lock` use the host's libraries.
 
 #include <alloca.h>
+#include <linux/capability.h>
 #include <sys/auxv.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 #include <cerrno>
 #include <climits>
@@ -19,6 +22,20 @@ int give_up(const char* path) {
                "bin/conclave instead of copying that file\n",
                path, std::strerror(errno));
   return 127;
+}
+
+/// Capabilities from `setcap` on this file would end with the next exec, so the one for ports below
+/// 1024 becomes ambient. No other does: child processes inherit it, and the loader trusts variables
+/// such as LD_PRELOAD. If this fails, the program reports the port that it cannot bind.
+void pass_on_port_capability() {
+  __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
+  __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3]{};
+  constexpr unsigned mask = 1U << CAP_NET_BIND_SERVICE;
+  if (geteuid() == 0 || syscall(SYS_capget, &header, sets) != 0) return;
+  if ((sets[0].permitted & mask) == 0) return;
+  sets[0].inheritable |= mask;
+  if (syscall(SYS_capset, &header, sets) != 0) return;
+  prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, CAP_NET_BIND_SERVICE, 0, 0);
 }
 
 }  // namespace
@@ -49,6 +66,7 @@ int main(int argc, char** argv) {
   std::memcpy(static_cast<void*>(words), static_cast<const void*>(first), sizeof first);
   for (std::size_t i = 0; i < rest; ++i) words[first_count + i] = argv[i + 1];
   words[first_count + rest] = nullptr;
+  pass_on_port_capability();
   execv(loader, words);
   return give_up(loader);
 }

@@ -33,6 +33,10 @@ COPIED = {
 }
 # A header of each library that is compiled into the program.
 HEADERS = ("boost/asio.hpp", "CLI/CLI.hpp", "protozero/pbf_reader.hpp")
+# The rest of glibc. A library in the host's /etc/ld.so.preload may need these, and the host's own
+# work only with the host's libc.so.6.
+GLIBC_PARTS = ("libanl.so.1", "libdl.so.2", "libm.so.6", "libpthread.so.0", "libresolv.so.2",
+               "librt.so.1", "libutil.so.1")
 # What is compiled into the web interface.
 NODE_MODULES = ("svelte", "clsx", "esm-env")
 
@@ -63,14 +67,15 @@ def write(target: Path, text: str) -> None:
 
 
 def libraries_of(program: Path, sysroot: Path) -> dict[str, Path]:
-    """All that it loads, the loader included, by name."""
+    """All that it loads, the loader and GLIBC_PARTS included, by name."""
     is_arm = "AArch64" in output_of("readelf", "--file-header", program)
     triplet = "aarch64-linux-gnu" if is_arm else "x86_64-linux-gnu"
     found: dict[str, Path] = {}
     unread = [program]
     while unread:
         dynamic = output_of("readelf", "--dynamic", unread.pop())
-        for name in set(re.findall(r"\(NEEDED\).*\[(.*)\]", dynamic)) - found.keys():
+        needed = {*re.findall(r"\(NEEDED\).*\[(.*)\]", dynamic), *GLIBC_PARTS}
+        for name in sorted(needed - found.keys()):
             places = (sysroot / folder / triplet / name for folder in ("usr/lib", "lib"))
             found[name] = next(place for place in places if place.exists())
             unread.append(found[name])

@@ -48,4 +48,21 @@ PID[lock]=$!
 expect "a command holds a lock" 1 30 children
 stop lock KILL
 expect "the watchdog ends it when \`lock\` is killed" 0 30 children
+stop s1
+
+unprivileged() {
+  env -i /usr/sbin/chroot --userspec=65534:65534 "$EMPTY" /bin/conclave agent -server -bootstrap \
+    -bind=127.0.0.1 -node=s2 -data-dir=/open/data -dns-port=53
+}
+mkdir -m 777 "$EMPTY/open"
+stop dns
+same "a user cannot bind port 53" 1 "$(unprivileged 2>&1 | grep -ci 'permission denied')"
+setcap cap_net_bind_service=+ep "$EMPTY/bin/conclave"
+unprivileged >>"$SCRATCH/s2.log" 2>&1 &
+PID[s2]=$!
+expect "after setcap it can" 127.0.0.1 60 dig +short @127.0.0.1 s2.node.consul
+
+# The root has no other copy of them, so the loader would complain.
+echo librt.so.1 libdl.so.2 libpthread.so.0 libutil.so.1 >"$EMPTY/etc/ld.so.preload"
+same "preloaded libraries find all parts of glibc" "" "$(cli version 2>&1 >/dev/null)"
 passed
