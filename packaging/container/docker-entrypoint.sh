@@ -1,7 +1,7 @@
 #!/bin/sh
 # Takes the arguments of Consul's image: a command of Conclave, or any other program. `agent` gets
 # the image's directories. The agent itself reads CONSUL_LOCAL_CONFIG and CONSUL_*_INTERFACE.
-set -eu
+set -euf
 
 data=${CONSUL_DATA_DIR:-/consul/data}
 config=${CONSUL_CONFIG_DIR:-/consul/config}
@@ -31,7 +31,8 @@ case ${1-} in
     shift
     # As in Consul, a development server keeps nothing.
     if ! is_dev "$@"; then set -- -data-dir="$data" "$@"; fi
-    set -- agent -config-dir="$config" "$@"
+    # shellcheck disable=SC2086  # Each has whole flags, such as -bind=10.0.0.1.
+    set -- agent -config-dir="$config" ${CONSUL_BIND-} ${CONSUL_CLIENT-} "$@"
     ;;
   '' | -*) ;;
   # BusyBox has a `watch` too, so the commands of Conclave come first.
@@ -50,10 +51,13 @@ fi
 # Started with `--user root`, it takes over the data directory and drops its privileges.
 if [ "$(id -u)" = 0 ] &&
   [ -z "${CONSUL_DISABLE_PERM_MGMT+set}${CONSUL_ALLOW_PRIVILEGED_PORTS+set}" ]; then
+  user=${CONSUL_UID:-100}
+  group=${CONSUL_GID:-1000}
   for directory in "$data" $sockets; do
     mkdir -p "$directory"
-    if [ "$(stat -c %u "$directory")" != 100 ]; then chown -R consul:consul "$directory"; fi
+    if [ "$(stat -c %u "$directory")" != "$user" ]; then chown -R "$user:$group" "$directory"; fi
   done
-  HOME=/home/consul exec start-stop-daemon -S -c consul:consul -p /dev/null -x /bin/consul -- "$@"
+  # It enters no namespace: only this applet of BusyBox takes IDs that /etc/passwd lacks.
+  HOME=/home/consul exec nsenter -F -S "$user" -G "$group" -- /bin/consul "$@"
 fi
 exec consul "$@"

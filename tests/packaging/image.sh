@@ -62,6 +62,13 @@ sleep 4
 expect "no zombies" 0 10 sh -c "podman exec $NODE ps -o stat | grep -c Z"
 podman rm -f "$NODE" >/dev/null
 
+NODE=$(podman run -d --user root -e CONSUL_UID=1234 -e CONSUL_GID=4321 \
+  -e CONSUL_BIND=-bind=127.0.0.2 -e CONSUL_CLIENT=-client=0.0.0.0 conclave agent -server -bootstrap)
+expect "CONSUL_CLIENT" 200 60 status_at "$(address_of "$NODE"):8500/v1/agent/ready"
+same "CONSUL_BIND" '"127.0.0.2:8300"' "$(http status/leader)"
+same "CONSUL_UID and CONSUL_GID" 1234:4321 "$(user_of "$NODE")"
+podman rm -f "$NODE" >/dev/null
+
 echo "The compose file"
 # No registry is reachable, so Debian's Prometheus takes the place of the image.
 mkdir -p "$WORK/prometheus"
