@@ -2,7 +2,7 @@
 # What every test of this folder begins with: the harness of the folder above, servers with the
 # ZooKeeper port, and Java programs.
 
-HERE=$(cd "$(dirname "$0")" && pwd)
+HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # shellcheck source=tests/compat/consumers/harness.sh
 source "$HERE/../harness.sh"
 # shellcheck source=tests/compat/consumers/servers.sh
