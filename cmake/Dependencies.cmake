@@ -20,6 +20,8 @@ pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-cpp)
 pkg_check_modules(SYSTEMD IMPORTED_TARGET libsystemd)
 # bcrypt, for the passwords of etcd's users.
 pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt)
+# For ZooKeeper's snapshots.
+pkg_check_modules(SNAPPY REQUIRED IMPORTED_TARGET snappy)
 # Headers only.
 find_path(PROTOZERO_INCLUDE protozero/pbf_reader.hpp REQUIRED)
 # Not by its pkg-config file, which asks for an rpath.

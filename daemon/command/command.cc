@@ -41,7 +41,9 @@ std::uint64_t feature_level_of(const CommandBody& body) {
           if (command.rules) level = restore_rules_level;
         }
         if constexpr (std::same_as<T, ZkCommand>) {
-          if (std::holds_alternative<ZkRestore>(command.change)) level = restore_rules_level;
+          if (std::holds_alternative<ZkRestore>(command.change) ||
+              std::holds_alternative<ZkGraft>(command.change))
+            level = restore_rules_level;
         }
         if constexpr (std::same_as<T, ChangeBackups>) {
           if (command.tested || command.resumes || (command.made && !command.made->windows.empty()))

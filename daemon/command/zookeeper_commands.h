@@ -168,8 +168,25 @@ struct ZkRestore {
   }
 };
 
-using ZkChange =
-    std::variant<ZkConnect, ZkWrites, ZkExpire, ZkAdvertise, ZkSetIdentity, ZkImport, ZkRestore>;
+/// Adds imported nodes with their Stat while clients use the tree. Parents come first, and no node
+/// is ephemeral. It may be repeated.
+struct ZkGraft {
+  static constexpr std::uint32_t record_tag = 8;
+
+  std::string top = {};  ///< Only the parent of this node counts its child as a new creation.
+  std::vector<api::zookeeper::ImportedNode> nodes = {};
+  std::uint64_t zxid = 0;  ///< The revision is first raised to this.
+
+  friend bool operator==(const ZkGraft&, const ZkGraft&) = default;
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Top", &ZkGraft::top),
+                           api::field(2, "Nodes", &ZkGraft::nodes),
+                           api::field(3, "Zxid", &ZkGraft::zxid)};
+  }
+};
+
+using ZkChange = std::variant<ZkConnect, ZkWrites, ZkExpire, ZkAdvertise, ZkSetIdentity, ZkImport,
+                              ZkRestore, ZkGraft>;
 
 struct ZkCommand {
   static constexpr std::uint32_t record_tag = 39;
@@ -181,8 +198,9 @@ struct ZkCommand {
       return std::ranges::any_of(batch->writes, &ZkWrite::adds_to_state);
     if (const auto* part = std::get_if<ZkRestore>(&change))
       return !std::ranges::all_of(part->nodes, &PartEntry::is_deleted);
-    const auto* copy = std::get_if<ZkImport>(&change);
-    return copy != nullptr && !copy->nodes.empty();
+    if (const auto* copy = std::get_if<ZkImport>(&change))
+      return !copy->nodes.empty() && copy->finishes_at == 0;  // An abort rewrites the system nodes.
+    return std::holds_alternative<ZkGraft>(change);
   }
 
   ZkChange change;

@@ -128,6 +128,8 @@ class Changes {
       add(identity->removes ? "zookeeper.identity.delete" : "zookeeper.identity.write",
           identity->name);
     if (std::holds_alternative<ZkImport>(command.change)) add("zookeeper.import", "");
+    if (const auto* graft = std::get_if<ZkGraft>(&command.change))
+      add("zookeeper.import", graft->top);
     if (const auto* part = std::get_if<ZkRestore>(&command.change)) {
       for (const PartEntry& node : part->nodes) add("zookeeper.restore", node.key);
     }

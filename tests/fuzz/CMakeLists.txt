@@ -46,7 +46,7 @@ conclave_fuzz(store_files SOURCES store_files_fuzz.cc DEPS daemon_store)
 conclave_fuzz(text_values SOURCES text_values_fuzz.cc DEPS base_core)
 conclave_fuzz(wal SOURCES wal_fuzz.cc DEPS raft_wal)
 conclave_fuzz(zookeeper_files SOURCES zookeeper_files_fuzz.cc
-              DEPS api_zookeeper cli_commands ZLIB::ZLIB)
+              DEPS api_zookeeper cli_commands)
 conclave_fuzz(zookeeper_request SOURCES zookeeper_request_fuzz.cc DEPS api_zookeeper)
 
 if(replay_sources)

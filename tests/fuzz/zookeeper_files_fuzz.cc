@@ -1,25 +1,25 @@
 // Fuzzes the readers of ZooKeeper's files. The input is a flag byte, the size of a snapshot in two
-// bytes, the snapshot and a log. With the flag, checksums are corrected first, so that mutations
-// get past them. What is accepted must be a tree that a server can hold.
+// bytes, the snapshot and a log. The snapshot may be compressed, and is also read as a zoo.cfg.
+// With the flag, checksums are corrected first, so that mutations get past them. What is accepted
+// must be a tree that a server can hold.
 
-#include <zlib.h>
+#include <algorithm>
 #include <map>
-#include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 
+#include "api/zookeeper/jute.h"
 #include "api/zookeeper/path.h"
 #include "base/core/assert.h"
 #include "base/core/bytes.h"
-#include "cli/commands/import/zookeeper/file_formats.h"
+#include "cli/commands/import/zookeeper/data_directory.h"
+#include "cli/commands/import/zookeeper/preflight.h"
+#include "cli/commands/import/zookeeper/snapshot_format.h"
 #include "tests/fuzz/input.h"
 
 namespace conclave::fuzz::zookeeper_files_target {
 namespace {
-
-void append_checksum(std::string& out, std::string_view bytes) {
-  append_u64_be(out, ::adler32_z(1, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size()));
-}
 
 std::string with_record_checksums(std::string_view log) {
   ByteReader in(log);
@@ -30,29 +30,55 @@ std::string with_record_checksums(std::string_view log) {
     const std::string_view txn = in.take(in.u32_be());
     in.u8();
     if (!in.ok()) return out.append(rest);
-    append_checksum(out, txn);
+    append_u64_be(out, cli::adler32_of(txn));
     out += rest.substr(8, 4 + txn.size() + 1);
   }
 }
 
-void check_content(const cli::ZooKeeperContent& content) {
+void check_tree(const cli::DataTree& tree) {
   namespace zk = api::zookeeper;
-  std::set<std::uint64_t> owners{0};
-  for (const zk::ImportedSession& session : content.sessions)
-    CONCLAVE_ASSERT(owners.insert(session.id).second && session.timeout_ms > 0);
   std::map<std::string_view, std::uint64_t> children;
-  for (const zk::ImportedNode& node : content.nodes) {
-    CONCLAVE_ASSERT(zk::is_valid_path(node.path) && children.emplace(node.path, 0).second);
-    CONCLAVE_ASSERT(children.contains(zk::parent_of(node.path)));
-    if (node.path != "/") ++children[zk::parent_of(node.path)];
-    CONCLAVE_ASSERT(owners.contains(node.state.owner));
-    CONCLAVE_ASSERT(node.state.length == node.data.data.size());
+  for (const auto& [path, node] : tree.nodes()) {
+    CONCLAVE_ASSERT(zk::is_valid_path(path) && children.emplace(path, 0).second);
+    CONCLAVE_ASSERT(children.contains(zk::parent_of(path)));
+    if (path != "/") ++children[zk::parent_of(path)];
+    CONCLAVE_ASSERT(node.state.owner == 0 || tree.sessions().contains(node.state.owner));
+    CONCLAVE_ASSERT(node.state.length == node.data.size());
     CONCLAVE_ASSERT(std::max({node.state.czxid, node.state.mzxid, node.state.pzxid}) <=
-                    content.highest_zxid);
+                    tree.highest_zxid());
   }
-  for (const zk::ImportedNode& node : content.nodes)
-    CONCLAVE_ASSERT(children[node.path] == node.state.children);
+  for (const auto& [path, node] : tree.nodes())
+    CONCLAVE_ASSERT(children[path] == node.state.children);
   for (const std::string_view path : zk::system_paths) CONCLAVE_ASSERT(children.contains(path));
+  std::ignore = cli::check_import(tree, {}, zk::ImportDestination{.quotas = {{"/a", 1, 1}}});
+}
+
+/// An export is read as it was written.
+void check_export(const cli::DataTree& tree) {
+  if (!tree.find(api::zookeeper::config_path)->acl) return;
+  const std::string written = cli::write_zookeeper_snapshot(tree);
+  const auto again = cli::read_zookeeper_snapshot(written, 0);
+  CONCLAVE_ASSERT(again && again->nodes().size() == tree.nodes().size());
+  // The digest that was kept up to date is that of the whole tree.
+  CONCLAVE_ASSERT(again->digest() == tree.digest() && again->sessions() == tree.sessions());
+}
+
+/// A log that is read while it grows gives the same tree, and each change is noted.
+void check_following(cli::DataTree snapshot, std::string_view log, const cli::DataTree& whole) {
+  cli::LogReplay replay(std::move(snapshot));
+  cli::LogCursor cursor;
+  if (!replay.read(log.substr(0, log.size() / 2), cursor)) return;
+  const cli::DataTree::Nodes before = replay.tree().nodes();
+  replay.tree().take_changed();
+  CONCLAVE_ASSERT(replay.read(log.substr(cursor.offset), cursor).has_value());
+  CONCLAVE_ASSERT(replay.tree().digest() == whole.digest() && replay.tree().zxid() == whole.zxid());
+  const cli::DataTree::Paths changed = replay.tree().take_changed();
+  for (const auto& [path, node] : before) {
+    const cli::DataTree::Node* now = whole.find(path);
+    CONCLAVE_ASSERT(changed.contains(path) || (now != nullptr && now->state == node.state));
+  }
+  for (const auto& [path, node] : whole.nodes())
+    CONCLAVE_ASSERT(changed.contains(path) || before.contains(path));
 }
 
 }  // namespace
@@ -61,19 +87,31 @@ void check(std::string_view bytes) {
   Input input(bytes);
   const bool corrects = (input.byte() & 1) != 0;
   const std::string_view given = input.take(input.below(1 << 16));
-  std::string snapshot(given);
+  std::ignore = cli::read_zoo_cfg(given);
+  std::string snapshot = cli::unsnap_snapshot(given).value_or(
+      cli::gunzip_snapshot(given).value_or(std::string(given)));
   std::string log(input.rest());
   if (corrects) {
-    append_checksum(snapshot, given);
+    append_u64_be(snapshot, cli::adler32_of(snapshot));
+    api::zookeeper::append_buffer(snapshot, "/");
     log = with_record_checksums(log);
   }
-  cli::DataTree tree = cli::read_zookeeper_snapshot(snapshot, 0).value_or(cli::DataTree());
-  std::uint64_t applied = 0;
-  if (cli::replay_zookeeper_log(log, tree, applied)) {
-    std::uint64_t again = 0;
-    CONCLAVE_ASSERT(cli::replay_zookeeper_log(log, tree, again) && again == 0);
+  const cli::DataTree start = cli::read_zookeeper_snapshot(snapshot, 0).value_or(cli::DataTree());
+  cli::LogReplay replay(start);
+  cli::DataTree& tree = replay.tree();
+  if (cli::LogCursor cursor; replay.read(log, cursor)) {
+    const std::uint64_t applied = replay.applied();
+    cursor = {};
+    CONCLAVE_ASSERT(replay.read(log, cursor) && replay.applied() == applied);
+    check_following(start, log, tree);
   }
-  if (const auto content = std::move(tree).finish()) check_content(*content);
+  std::ignore = replay.mismatch();
+  std::ignore = replay.doubts();
+  tree.drop_orphans();
+  const auto is_valid = [](const auto& node) { return cli::check_node(node).has_value(); };
+  if (!std::ranges::all_of(tree.nodes(), is_valid)) return;
+  check_tree(tree);
+  check_export(tree);
 }
 
 const bool is_registered = register_target("zookeeper_files", check);

@@ -15,6 +15,7 @@
 #include "daemon/zookeeper/server/watch_reports.h"
 #include "daemon/zookeeper/service/administration.h"
 #include "daemon/zookeeper/service/browsing.h"
+#include "daemon/zookeeper/service/importing.h"
 
 namespace conclave::daemon {
 namespace {

@@ -95,7 +95,9 @@ constexpr Rule protocol_table[] = {
      "conclave import etcd://SOURCE etcd://DESTINATION"},
     {"zookeeper_import_unfinished", Severity::critical, Kind::cluster, zookeeper_import_unfinished,
      "An import from ZooKeeper has not finished, so the ZooKeeper port closes every connection.",
-     "If it was interrupted, run it again.", "conclave import zookeeper DIRECTORY"},
+     "If it was interrupted, run it again. `conclave import zookeeper -abort` opens the port with "
+     "an empty tree.",
+     "conclave import zookeeper DIRECTORY"},
     {"zookeeper_identity_broken", Severity::critical, Kind::cluster, zookeeper_identity_broken,
      "{1} ZooKeeper {2} not work, because a token no longer exists or a password cannot be "
      "unsealed.",

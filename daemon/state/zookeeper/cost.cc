@@ -87,6 +87,16 @@ std::uint64_t rows_of(const ZkImport& change, const ReadRows& rows) {
               : 3 * change.sessions.size() + summary.ephemerals + change.nodes.size());
 }
 
+std::uint64_t rows_of(const ZkGraft& change, const ReadRows& rows) {
+  std::uint64_t all = 0;
+  for (const ImportedNode& node : change.nodes) {
+    const std::size_t bytes = node.path.size() + node.data.data.size() + size_of_acl(node.acl);
+    all += 2 * rows_of_imported_node + 6 * (bytes / bytes_per_row) +
+           extra_weight_at(rows, node.path) + extra_weight_at(rows, parent_of(node.path));
+  }
+  return all;
+}
+
 std::uint64_t rows_of(const ZkRestore& change, const ReadRows& rows) {
   std::uint64_t all = 0;
   for (const PartEntry& node : change.nodes) {

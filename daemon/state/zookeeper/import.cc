@@ -64,7 +64,50 @@ void import_session(Tree& tree, const ImportedSession& given) {
   tree.step().put_record(session_key(given.id), session);
 }
 
+/// False if the parent is missing, or if another node has the path.
+bool graft_node(Tree& tree, const ImportedNode& given, bool is_top) {
+  tree.limit_memory();
+  if (const Node* known = tree.find(given.path)) {
+    const NodeState& state = known->row.state;
+    return state.czxid == given.state.czxid && state.ctime == given.state.ctime;
+  }
+  Node* const parent = tree.find(parent_of(given.path));
+  if (parent == nullptr || parent->row.state.owner != 0) return false;
+  const NodeState above = parent->row.state;
+  tree.create(*parent, given.path, {.acl = given.acl}, {.data = given.data});
+  tree.update(*tree.find(given.path), [&](NodeRow& row) {
+    row.state = given.state;
+    row.state.children = 0;
+    row.state.length = given.data.data.size();
+    row.ends_ms = imported_end_ms(given.state, tree.step());
+    // Its children may come with the next command.
+    if (row.ends_ms != 0 && given.state.children != 0)
+      row.ends_ms = std::max(row.ends_ms, tree.step().now_ms() + imported_container_grace_ms);
+  });
+  if (is_top) return true;
+  tree.update(*parent, [&](NodeRow& row) {
+    row.state.creations = above.creations;
+    row.state.pzxid = above.pzxid;
+  });
+  return true;
+}
+
 }  // namespace
+
+Outcome apply_change(Tree& tree, const ZkGraft& change) {
+  if (tree.summary().is_importing) return {.error = "an import is under way", .is_conflict = true};
+  Meta& meta = tree.step().meta();
+  meta.revision = std::max(meta.revision, change.zxid);
+  tree.step().mark_changed();
+  tree.add_effect(Effect::Kind::removed);
+  tree.summary().has_client_writes = true;  // A whole import would delete these nodes.
+  for (const ImportedNode& node : change.nodes) {
+    if (graft_node(tree, node, node.path == change.top)) continue;
+    return {.error = "a client has created " + node.path + ", or deleted its parent",
+            .is_conflict = true};
+  }
+  return {.done = true};
+}
 
 Outcome apply_change(Tree& tree, const ZkImport& change) {
   TreeSummary& summary = tree.summary();

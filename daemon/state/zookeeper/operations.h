@@ -21,6 +21,7 @@ void end_overdue_node(Step& step, std::string_view path);
 
 /// import.cc
 Outcome apply_change(Tree& tree, const ZkImport& change);
+Outcome apply_change(Tree& tree, const ZkGraft& change);
 Outcome apply_change(Tree& tree, const ZkRestore& change);
 
 /// ZooKeeper's counters have 32 bits, and skip -1, which matches any version.

@@ -1,7 +1,6 @@
 #include "daemon/zookeeper/service/administration.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "api/zookeeper/acl.h"
@@ -13,15 +12,11 @@
 #include "daemon/request/path.h"
 #include "daemon/request/write.h"
 #include "daemon/tables/acl.h"
-#include "daemon/tables/key.h"
 
 namespace conclave::daemon::zookeeper {
 namespace {
 
 constexpr std::size_t identity_name_bytes_max = 1024;
-/// Revisions must stay exact as numbers in JSON, with room for restores.
-constexpr std::uint64_t imported_zxid_max = std::uint64_t{1} << 52;
-constexpr std::uint64_t imported_duration_ms_max = std::uint64_t{1} << 40;
 
 /// Brings this server's state up to date, and checks the permission.
 Task<Result<void>> begin_administration(AccessContext* context, const Requester* requester) {
@@ -81,53 +76,6 @@ Result<ZkSetIdentity> plan_identity(const AccessContext& context, std::string na
   return ZkSetIdentity{std::move(name), std::move(secret), accessor_id};
 }
 
-Result<void> check_import(const ImportRequest& request) {
-  if (request.nodes.size() > import_items_max || request.sessions.size() > import_items_max)
-    return refuse("the request has too many nodes or sessions");
-  if (request.finishes_at > imported_zxid_max) return refuse("the zxid is too high");
-  for (const ImportedNode& node : request.nodes) {
-    const NodeState& state = node.state;
-    const int kinds = int{state.owner != 0} + int{state.is_container} + int{state.ttl_ms != 0};
-    const bool is_system = std::ranges::count(system_paths, node.path) > 0;
-    if (!is_valid_path(node.path) || kinds > (is_system ? 0 : 1) ||
-        state.ttl_ms > imported_duration_ms_max) {
-      return refuse("the node " + in_quotes(node.path) + " is not valid");
-    }
-  }
-  for (const ImportedSession& session : request.sessions) {
-    if (session.id == 0 || session.timeout_ms == 0 || session.timeout_ms > imported_duration_ms_max)
-      return refuse("a session needs an id and a timeout");
-  }
-  return {};
-}
-
-ZkImport plan_import(const ReadRows& rows, ImportRequest request) {
-  ZkImport plan{.begins = request.begins,
-                .overwrites = request.overwrites,
-                .sessions = std::move(request.sessions),
-                .finishes_at = request.finishes_at};
-  std::set<std::string, std::less<>> kept;
-  for (const std::string_view path : system_paths) kept.insert(locator_of(path));
-  for (ImportedNode& node : request.nodes) {
-    const std::string& locator = *kept.insert(locator_of(node.path)).first;
-    const auto known = find_node_at(rows, locator);
-    const bool is_equal = known && known->state == node.state && known->acl == node.acl &&
-                          data_at(rows, locator) == node.data.data;
-    if (!is_equal) plan.nodes.push_back(std::move(node));
-  }
-  if (!request.range) return plan;
-  const std::string& until = request.range->until.data;
-  rows.scan_prefix_from(table_key(Table::znodes),
-                        node_key(request.range->from.data).substr(0, row_key_bytes_max),
-                        [&](std::string_view key, std::string_view) {
-                          const std::string_view locator = key.substr(1);
-                          if (!until.empty() && locator >= until) return false;
-                          if (!kept.contains(locator)) plan.removed.emplace_back(locator);
-                          return plan.removed.size() < import_items_max;
-                        });
-  return plan;
-}
-
 }  // namespace
 
 Task<Result<void>> set_identity(AccessContext* context, const Requester* requester,
@@ -147,19 +95,6 @@ Task<Result<void>> remove_identity(AccessContext* context, const Requester* requ
   if (!outcome.done)
     co_return fail(ErrorCode::not_found, "there is no identity " + in_quotes(name));
   co_return Result<void>();
-}
-
-Task<Result<ImportResponse>> import_part(AccessContext* context, const Requester* requester,
-                                         ImportRequest request) {
-  auto ready = co_await begin_administration(context, requester);
-  if (ready) ready = check_import(request);
-  if (!ready) co_return std::unexpected(ready.error());
-  ZkImport plan = plan_import(whole_state(*context).rows(), std::move(request));
-  const ImportResponse response{plan.nodes.size(), plan.removed.size(),
-                                plan.removed.size() < import_items_max};
-  if (plan == ZkImport{}) co_return response;
-  CONCLAVE_CO_TRY(co_await commit_zookeeper(context, requester, std::move(plan)));
-  co_return response;
 }
 
 }  // namespace conclave::daemon::zookeeper

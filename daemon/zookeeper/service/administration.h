@@ -1,11 +1,9 @@
 #pragma once
 
-/// What operators change about the ZooKeeper tree: identities, and the whole tree by an import. All
-/// need `acl:write`.
+/// Changes the identities of ZooKeeper's clients. That needs `acl:write`.
 
 #include <string>
 
-#include "api/zookeeper/import.h"
 #include "api/zookeeper/reports.h"
 #include "daemon/request/context.h"
 #include "daemon/request/requester.h"
@@ -18,9 +16,5 @@ Task<Result<void>> set_identity(AccessContext* context, const Requester* request
 /// ErrorCode::not_found if there is none.
 Task<Result<void>> remove_identity(AccessContext* context, const Requester* requester,
                                    std::string name);
-
-/// Compares the request with the state, and commits what differs.
-Task<Result<ImportResponse>> import_part(AccessContext* context, const Requester* requester,
-                                         ImportRequest request);
 
 }  // namespace conclave::daemon::zookeeper

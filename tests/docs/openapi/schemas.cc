@@ -27,7 +27,7 @@
 #include "api/model/queue.h"
 #include "api/model/trends.h"
 #include "api/model/verification.h"
-#include "api/zookeeper/import.h"
+#include "api/zookeeper/import_request.h"
 #include "api/zookeeper/reports.h"
 
 namespace conclave::api {

@@ -3,80 +3,26 @@ they must lead to, are those of a real ZooKeeper (data/record_ensemble.py)."""
 
 import contextlib
 import http.server
-import json
 import pathlib
 import re
 import socket
-import struct
 import subprocess
 import sys
-import tarfile
-import tempfile
 import threading
 import unittest
-import zlib
 
 import zookeeper_wire as wire
 from cluster import Cluster
 from server_process import binary, free_port
 from zookeeper_client import ZooKeeperServer, code_of, connect
+from zookeeper_files import (CONFIG, Files, check_tree, creation, cut, flip, record_offsets,
+                             write_log, zxid_of)
 
 sys.path.append(str(pathlib.Path(__file__).parent / "data"))
-from record_ensemble import ARCHIVE, CREDENTIAL, HOUR_MS, THIRTY_YEARS_MS
+from record_ensemble import CREDENTIAL, HOUR_MS, THIRTY_YEARS_MS
 
-CONFIG = "/zookeeper/config"
-
-
-def zxid_of(file):
-    return int(file.name.split(".")[1], 16)
-
-
-def record_offsets(log):
-    """Where each record begins, and where the last one ends."""
-    data, offsets = log.read_bytes(), [16]
-    while size := int.from_bytes(data[offsets[-1] + 8:offsets[-1] + 12], "big"):
-        offsets.append(offsets[-1] + 12 + size + 1)
-    return offsets
-
-
-def flip(file, at):
-    data = bytearray(file.read_bytes())
-    data[at] ^= 0x40
-    file.write_bytes(data)
-
-
-def cut(file, size, zeros=0):
-    file.write_bytes(file.read_bytes()[:size] + bytes(zeros))
-
-
-class Files:
-    """A copy of the recorded directory, which a test may damage."""
-
-    def __init__(self, test, moment="second"):
-        scratch = tempfile.TemporaryDirectory()
-        test.addCleanup(scratch.cleanup)
-        self.data_dir = pathlib.Path(scratch.name)
-        self.folder = self.data_dir / "version-2"
-        self.folder.mkdir()
-        with tarfile.open(ARCHIVE) as archive:
-            for member in archive:
-                if member.name.startswith(f"{moment}/"):
-                    name = member.name.split("/")[1]
-                    (self.folder / name).write_bytes(archive.extractfile(member).read())
-        self.answers = json.loads((self.folder / "answers.json").read_text())
-        self.snapshots = sorted(self.folder.glob("snapshot.*"), key=zxid_of)
-        self.logs = sorted(self.folder.glob("log.*"), key=zxid_of)
-
-    def add_creations(self, nodes, owner=0):
-        """Adds a log in which `nodes`, paths with their data, are created."""
-        first = self.answers["zxid"] + 1
-        parts = [b"ZKLG" + struct.pack(">iq", 2, 0)]
-        for zxid, (path, data) in enumerate(nodes.items(), first):
-            txn = (struct.pack(">qiqqi", owner, 0, zxid, 0, 1) + wire.buffer(path)
-                   + wire.buffer(data) + struct.pack(">ii", 1, wire.ALL) + wire.buffer("world")
-                   + wire.buffer("anyone") + struct.pack(">?i", owner != 0, -1))
-            parts.append(wire.int64(zlib.adler32(txn)) + wire.buffer(txn) + b"B")
-        (self.folder / f"log.{first:x}").write_bytes(b"".join(parts))
+# What ZooKeeper 3.9.7 wrote when it started from the recorded files (data/move_real_ensemble.py).
+SNAPPY = pathlib.Path(__file__).parent / "data" / "snapshot.snappy"
 
 
 @contextlib.contextmanager
@@ -133,22 +79,7 @@ class Import(unittest.TestCase):
         return client
 
     def check_tree(self, files):
-        expected = dict(files.answers["nodes"])
-        expected[CONFIG] = {"data": "", "acl": [[wire.READ, "world", "anyone"]],
-                            "stat": list(wire.Stat(*expected[CONFIG]["stat"])._replace(length=0))}
-        client, found, level = self.client(), {}, ["/"]
-        while level:
-            replies = client.pipeline([ask(path) for path in level
-                                       for ask in (wire.get, wire.get_acl, wire.children)])
-            self.assertEqual({reply.code for reply in replies}, {"ok"})
-            parents, level = level, []
-            for path, node, acl, children in zip(parents, *(replies[n::3] for n in range(3))):
-                found[path] = {"data": None if node["data"] is None else node["data"].hex(),
-                               "stat": list(node["stat"]), "acl": list(map(list, acl["acl"]))}
-                level += [f"{path.rstrip('/')}/{name}" for name in children["children"]]
-        self.assertCountEqual(found, expected)
-        for path, node in expected.items():
-            self.assertEqual(found[path], node, path)
+        check_tree(self, self.client(), files.answers["nodes"])
 
     def test_nodes_and_sequence_numbers_are_zookeepers(self):
         files = Files(self)
@@ -278,9 +209,27 @@ class Reading(unittest.TestCase):
         self.assertIn(f"Read {usable.name} and", said)
         self.check_all_is_read(said)
 
-    def test_snappy_is_refused(self):
-        self.files.snapshots[-1].rename(self.files.snapshots[-1].with_suffix(".snappy"))
-        self.assertIn("compressed with Snappy", self.read(code=1))
+    def test_a_snappy_snapshot_is_read_and_a_damaged_one_skipped(self):
+        snapshot = self.files.folder / f"snapshot.{self.files.answers['zxid']:x}.snappy"
+        snapshot.write_bytes(SNAPPY.read_bytes())
+        said = self.read()
+        self.assertIn(f"Read {snapshot.name} and 0 transactions", said)
+        self.check_all_is_read(said)
+        cut(snapshot, 1000)
+        self.assertIn(f"{snapshot.name}: it is incomplete or damaged", self.read())
+        self.files.logs[-1].unlink()
+        self.assertIn("the end of the log is missing", self.read(code=1))
+
+    def test_zoo_cfg_names_the_directories(self):
+        log_dir, config = self.files.data_dir / "the logs", self.files.data_dir / "zoo.cfg"
+        log_dir.mkdir()
+        for log in self.files.logs:
+            log.rename(log_dir / log.name)
+        config.write_text(f"\ufeffdataDir = {self.files.data_dir} \r\n#dataDir=/none\r\n"
+                          f"\tdataLogDir:{log_dir}", encoding="utf-8")
+        self.check_all_is_read(self.read(config))
+        config.write_text("tickTime=2000\n")
+        self.assertIn("no zoo.cfg with a dataDir", self.read(config, code=1))
 
     def test_the_log_in_another_directory(self):
         log_dir = self.files.data_dir / "logs"
@@ -292,6 +241,7 @@ class Reading(unittest.TestCase):
         self.assertIn("no-such", self.read(self.files.data_dir / "no-such", code=1))
 
     def test_a_torn_tail_is_left_out(self):
+        self.files.snapshots[-1].unlink()  # It shows that there was one more transaction.
         log = self.files.logs[-1]
         *_, start, end = record_offsets(log)
         for size, zeros in ((end - 1, 4096), (start + 20, 0), (start + 6, 4096)):
@@ -333,6 +283,41 @@ class Reading(unittest.TestCase):
             log.unlink()
         self.assertIn("the end of the log is missing", self.read(code=1))
 
+    def test_a_snapshot_without_its_log_needs_a_flag(self):
+        snapshot = self.files.folder / f"snapshot.{self.files.answers['zxid']:x}.snappy"
+        snapshot.write_bytes(SNAPPY.read_bytes())
+        for logs, cause in ((self.files.logs[-3:], "the end of the log is missing"),
+                            (self.files.logs[:-3], "there is no transaction log")):
+            for log in logs:
+                log.unlink()
+            self.assertRegex(self.read(code=1), f"{cause}.*-snapshot-is-last")
+            self.check_all_is_read(self.read("-snapshot-is-last", self.files.data_dir))
+
+    def test_the_digests_of_whole_files_match_from_every_snapshot(self):
+        for snapshot in reversed(self.files.snapshots):
+            self.assertNotIn("digest", self.read())
+            snapshot.unlink()
+
+    def test_the_digest_shows_that_the_end_of_an_epoch_is_missing(self):
+        for snapshot in self.files.snapshots[1:]:
+            snapshot.unlink()
+        self.files.logs[3].unlink()
+        self.assertIn("at zxid 0x200000001, the tree does not have the digest", self.read(code=1))
+        self.assertIn("Warning: The files do not match",
+                      self.read("-ignore-mismatch", self.files.data_dir))
+
+    def test_without_digests_a_skipped_epoch_is_named(self):
+        write_log(self.files.folder, (4 << 32) + 1, [creation("/later")])
+        (self.files.folder / "currentEpoch").write_text("5")
+        said = self.read()
+        self.assertIn("skips an epoch between", said)
+        self.assertIn("has reached epoch 5", said)
+
+    def test_a_log_of_another_ensemble_is_refused(self):
+        for path in ("/early", "/other/child"):
+            self.files.add_creations({path: b""})
+            self.assertIn("the log does not fit the snapshot at the node /", self.read(code=1))
+
     def test_an_ephemeral_node_without_a_session_is_left_out(self):
         self.files.add_creations({"/orphan": b""}, owner=7)
         said = self.read()
@@ -340,14 +325,15 @@ class Reading(unittest.TestCase):
         self.assertIn("Left out 1 ephemeral node", said)
 
     def test_a_node_that_is_too_large_is_refused(self):
-        self.files.add_creations({"/large": bytes(3 << 20)})
-        self.assertRegex(self.read(code=1), r"the node /large has \d+ bytes, and at most 3145728")
+        self.files.add_creations({"/large": bytes(11 << 20)})
+        self.assertRegex(self.read("-dry-run", self.files.data_dir, code=1),
+                         r"The node /large has \d+ bytes, and at most 11534336")
 
 
 class Surroundings(unittest.TestCase):
     def test_large_nodes_pass_an_agent(self):
         files = Files(self)
-        files.add_creations({"/large": bytes(3_000_000)})
+        files.add_creations({"/large": bytes(10_485_000)})
         with Cluster(1) as cluster:
             agent = cluster.add_agent("agent")
             agent.start()
@@ -355,8 +341,10 @@ class Surroundings(unittest.TestCase):
             ran = agent.run("import", "zookeeper", str(files.data_dir), timeout=240)
             self.assertEqual(ran.returncode, 0, ran.stderr)
             node = agent.get("/v1/zookeeper/node?path=/large")
-            self.assertEqual(len(node.json()["Data"]), 4_000_000)
+            self.assertEqual(len(node.json()["Data"]), 13_980_000)
             self.assertNotIn("X-Conclave-Warning", node.headers)
+            ran = agent.run("export", "zookeeper", str(files.data_dir / "back"), timeout=240)
+            self.assertIn("-Djute.maxbuffer=10486030", ran.stdout, ran.stderr)
 
     def test_a_port_that_zookeeper_still_has_is_named(self):
         with socket.create_server(("127.0.0.1", free_port())) as taken:

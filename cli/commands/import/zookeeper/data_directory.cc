@@ -1,39 +1,36 @@
 #include "cli/commands/import/zookeeper/data_directory.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <algorithm>
 #include <charconv>
 #include <limits>
-#include <optional>
+#include <map>
 #include <ostream>
 #include <ranges>
 #include <utility>
-#include <vector>
 
-#include "api/codec/gzip.h"
+#include "base/core/bytes.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/run/file.h"
 #include "cli/commands/command.h"
-#include "cli/commands/import/zookeeper/file_formats.h"
+#include "cli/commands/import/zookeeper/snapshot_format.h"
 #include "cli/commands/progress.h"
 
 namespace conclave::cli {
 namespace {
 
 constexpr std::size_t zk_file_bytes_max = std::size_t{1} << 40;
-constexpr std::size_t gunzip_step_bytes = 1 << 20;
+constexpr std::size_t log_step_bytes = 64 << 10;
 /// A log can look damaged if the server writes to it while it is read.
 constexpr int log_reads_max = 3;
 constexpr std::uint64_t first_epoch_start = std::uint64_t{1} << 32;
 /// A zxid is a signed number.
 constexpr std::uint64_t zk_epoch_max = std::numeric_limits<std::int32_t>::max() - 1;
-
-struct NumberedFile {
-  std::uint64_t zxid;
-  std::string name;
-  std::string path;
-};
+constexpr std::string_view snapshot_is_last_advice =
+    "If ZooKeeper has logged nothing after the snapshot, add -snapshot-is-last";
 
 std::optional<std::uint64_t> whole_number(std::string_view text, int base) {
   std::uint64_t value = 0;
@@ -48,11 +45,88 @@ std::string version_directory(const std::string& given) {
   return path_exists(inner) ? inner : given;
 }
 
-/// The files that are named by `prefix` and a zxid, by zxid.
-Result<std::vector<NumberedFile>> numbered_files(const std::string& directory,
-                                                 std::string_view prefix) {
+Result<DataTree> read_snapshot_file(const std::string& path, std::uint64_t zxid) {
+  CONCLAVE_TRY_ASSIGN(std::string bytes, read_file(path, zk_file_bytes_max));
+  if (path.ends_with(".gz")) {
+    CONCLAVE_TRY_ASSIGN(bytes, gunzip_snapshot(bytes));
+  } else if (path.ends_with(".snappy")) {
+    CONCLAVE_TRY_ASSIGN(bytes, unsnap_snapshot(bytes));
+  }
+  return read_zookeeper_snapshot(bytes, zxid);
+}
+
+/// Reads from `offset` on, as far as the lengths of the records lead, or `to_the_end` of the file.
+Result<std::string> read_log_tail(const Descriptor& file, const std::string& path,
+                                  std::uint64_t offset, bool to_the_end) {
+  std::string bytes;
+  for (std::size_t record = offset == 0 ? zookeeper_header_bytes : 0;;) {
+    const std::size_t known = bytes.size();
+    bytes.resize(known + log_step_bytes);
+    CONCLAVE_TRY_ASSIGN(const std::size_t got,
+                        read_at(file.get(), std::span(bytes).subspan(known), offset + known, path));
+    bytes.resize(known + got);
+    if (got < log_step_bytes) return bytes;
+    while (!to_the_end && record + log_record_head_bytes <= bytes.size()) {
+      const std::size_t length = load_u32_be(bytes.data() + record + sizeof(std::uint64_t));
+      if (length == 0) {
+        bytes.resize(record);
+        return bytes;
+      }
+      record += log_record_head_bytes + length + 1;
+    }
+  }
+}
+
+/// A standalone server has no such files.
+Result<std::uint64_t> read_stored_epoch(const std::string& directory, std::string_view name) {
+  const std::string path = fmt::format("{}/{}", directory, name);
+  if (!path_exists(path)) return 0;
+  CONCLAVE_TRY_ASSIGN(const std::string text, read_file(path));
+  const auto epoch = whole_number(trim_spaces(text), 10);
+  if (!epoch) return fail(ErrorCode::corrupt, path + " does not contain a number");
+  return *epoch;
+}
+
+/// The mode of a link in /proc shows how the file was opened.
+bool is_writer_of(const std::string& link, const struct stat& file) {
+  struct stat found{};
+  if (::lstat(link.c_str(), &found) != 0 || (found.st_mode & S_IWUSR) == 0) return false;
+  return ::stat(link.c_str(), &found) == 0 && found.st_dev == file.st_dev &&
+         found.st_ino == file.st_ino;
+}
+
+}  // namespace
+
+Result<ZooKeeperSource> read_zoo_cfg(std::string_view text) {
+  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
+  if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
+  std::map<std::string_view, std::string> values;
+  for (const auto piece : std::views::split(text, '\n')) {
+    const std::string_view line = trim_spaces(std::string_view(piece));
+    const std::string_view key = line.substr(0, line.find_first_of("=: \t"));
+    std::string_view value = trim_spaces(line.substr(key.size()));
+    if (value.starts_with('=') || value.starts_with(':')) value = trim_spaces(value.substr(1));
+    values[key] = value;
+  }
+  if (values["dataDir"].empty()) return refuse("it is no directory, and no zoo.cfg with a dataDir");
+  return ZooKeeperSource{
+      .data_dir = values["dataDir"],
+      .log_dir = values["dataLogDir"].empty() ? values["dataDir"] : values["dataLogDir"],
+      .requires_login = equal_ignoring_case(values["sessionRequireClientSASLAuth"], "true") ||
+                        equal_ignoring_case(values["enforce.auth.enabled"], "true"),
+      .skips_acl = values["skipACL"] == "yes"};
+}
+
+ZooKeeperFiles::ZooKeeperFiles(ZooKeeperSource source, DataTree tree, std::string snapshot)
+    : source_(std::move(source)),
+      snapshot_(std::move(snapshot)),
+      snapshot_zxid_(tree.zxid()),
+      replay_(std::move(tree)) {}
+
+Result<std::vector<ZooKeeperFiles::File>> ZooKeeperFiles::list(const std::string& directory,
+                                                               std::string_view prefix) {
   CONCLAVE_TRY_ASSIGN(const auto names, list_directory(directory));
-  std::vector<NumberedFile> files;
+  std::vector<File> files;
   for (const std::string& name : names) {
     if (!name.starts_with(prefix)) continue;
     std::string_view digits = std::string_view(name).substr(prefix.size());
@@ -61,114 +135,167 @@ Result<std::vector<NumberedFile>> numbered_files(const std::string& directory,
     if (const auto zxid = whole_number(digits, 16))
       files.push_back({*zxid, name, fmt::format("{}/{}", directory, name)});
   }
-  std::ranges::sort(files, {}, &NumberedFile::zxid);
+  std::ranges::sort(files, {}, &File::zxid);
   return files;
 }
 
-Result<std::string> gunzip_file(std::string_view bytes) {
-  api::GzipReader reader;
-  std::string out;
-  while (!reader.has_ended()) {
-    std::string_view piece = bytes.substr(0, gunzip_step_bytes);
-    const std::size_t offered = piece.size();
-    const auto more = reader.read(piece, gunzip_step_bytes);
-    if (!more || (more->empty() && piece.size() == offered && !reader.has_ended()))
-      return fail(ErrorCode::corrupt, "it is incomplete or damaged");
-    bytes.remove_prefix(offered - piece.size());
-    out += *more;
-  }
-  return out;
-}
-
-Result<DataTree> read_snapshot_file(const NumberedFile& file, std::ostream& err) {
-  if (file.name.ends_with(".snappy")) {
-    return refuse(fmt::format(
-        "{} is compressed with Snappy, which is not supported: set "
-        "zookeeper.snapshot.compression.method to gz, and let ZooKeeper write a new snapshot",
-        file.path));
-  }
-  Progress progress(err, "Reading " + file.name);
-  CONCLAVE_TRY_ASSIGN(std::string bytes, read_file(file.path, zk_file_bytes_max));
-  progress.add(bytes.size());
-  if (file.name.ends_with(".gz")) {
-    CONCLAVE_TRY_ASSIGN(bytes, gunzip_file(bytes));
-  }
-  return read_zookeeper_snapshot(bytes, file.zxid);
-}
-
-/// Sets `name` if there is a valid snapshot.
-Result<DataTree> read_newest_snapshot(const std::string& directory, std::string& name,
-                                      std::ostream& err) {
-  CONCLAVE_TRY_ASSIGN(const auto files, numbered_files(directory, "snapshot."));
-  for (const NumberedFile& file : std::views::reverse(files)) {
-    auto tree = read_snapshot_file(file, err);
-    if (tree) name = file.name;
-    if (tree || tree.error().code != ErrorCode::corrupt) return tree;
+Result<ZooKeeperFiles> ZooKeeperFiles::read(ZooKeeperSource source, std::ostream& err) {
+  source.data_dir = version_directory(source.data_dir);
+  source.log_dir = version_directory(source.log_dir);
+  CONCLAVE_TRY_ASSIGN(const auto snapshots, list(source.data_dir, "snapshot."));
+  ZooKeeperFiles files(source, DataTree(), "");
+  for (const File& file : std::views::reverse(snapshots)) {
+    auto tree = [&] {
+      const Progress progress(err, "Reading " + file.name);
+      return read_snapshot_file(file.path, file.zxid);
+    }();
+    if (tree) {
+      files = ZooKeeperFiles(source, std::move(*tree), file.name);
+      break;
+    }
+    if (tree.error().code != ErrorCode::corrupt) return std::unexpected(tree.error());
     err << fmt::format("Skipped {}: {}.\n", printable(file.path), tree.error().message);
   }
-  return DataTree();
+  // The logs are listed only now, so that they reach at least as far as the snapshot.
+  const Progress progress(err, "Reading the log");
+  CONCLAVE_TRY(files.read_logs(true));
+  CONCLAVE_TRY(files.check_log_reaches_snapshot());
+  if (!snapshots.empty() && static_cast<std::uint32_t>(snapshots.back().zxid) != 0 &&
+      snapshots.back().zxid > files.tree().zxid()) {
+    return fail(ErrorCode::corrupt,
+                fmt::format("the log ends at zxid {:#x}, before the damaged {}: the end of the log "
+                            "is missing. Use the files of another server",
+                            files.tree().zxid(), snapshots.back().name));
+  }
+  CONCLAVE_TRY(files.check_match());
+  for (const auto& node : files.tree().nodes()) CONCLAVE_TRY(check_node(node));
+  return files;
 }
 
-Result<void> replay_log_file(const NumberedFile& file, DataTree& tree, std::uint64_t& applied,
-                             Progress& progress) {
-  CONCLAVE_TRY(check_no_gap(tree.zxid(), file.zxid));
+Result<void> ZooKeeperFiles::read_logs(bool to_the_end) {
+  CONCLAVE_TRY_ASSIGN(const auto logs, list(source_.log_dir, "log."));
+  if (!log_ && snapshot_.empty() && !logs.empty() && logs.front().zxid != 1 &&
+      logs.front().zxid != first_epoch_start + 1) {
+    return refuse(
+        fmt::format("there is no valid snapshot in {}, and the log begins only at zxid {:#x}",
+                    source_.data_dir, logs.front().zxid));
+  }
+  if (log_) CONCLAVE_TRY(read_log(to_the_end || (!logs.empty() && logs.back().zxid > log_->zxid)));
+  for (std::size_t i = 0; i < logs.size(); ++i) {
+    const bool is_newest = i + 1 == logs.size();
+    // The log before the first transaction that is needed shows whether it belongs to the snapshot.
+    if (log_ ? logs[i].zxid <= log_->zxid : !is_newest && logs[i + 1].zxid <= tree().zxid())
+      continue;
+    CONCLAVE_TRY(in_context(logs[i].path, check_no_gap(tree().zxid(), logs[i].zxid)));
+    log_ = logs[i];
+    position_ = {};
+    const bool is_needed = is_newest || logs[i + 1].zxid > tree().zxid() + 1;
+    if (auto done = read_log(to_the_end || !is_newest); !done && is_needed) return done;
+  }
+  return {};
+}
+
+Result<void> ZooKeeperFiles::read_log(bool to_the_end) {
+  const std::string& path = log_->path;
+  CONCLAVE_TRY_ASSIGN(const Descriptor file, open_file(path, O_RDONLY));
+  std::string head(position_.last_head.size(), '\0');
+  CONCLAVE_TRY(read_at(file.get(), head, position_.last_offset, path));
+  if (head != position_.last_head) return fail(ErrorCode::conflict, path + " was truncated");
   for (int reads = 1;; ++reads) {
-    CONCLAVE_TRY_ASSIGN(const std::string bytes, read_file(file.path, zk_file_bytes_max));
-    progress.add(bytes.size());
-    auto done = replay_zookeeper_log(bytes, tree, applied);
+    CONCLAVE_TRY_ASSIGN(const auto bytes, read_log_tail(file, path, position_.offset, to_the_end));
+    auto done = in_context(path, replay_.read(bytes, position_));
     if (done || done.error().code != ErrorCode::corrupt || reads == log_reads_max) return done;
   }
 }
 
-/// A standalone server has no such files.
-Result<std::uint64_t> read_stored_epoch(const std::string& directory) {
-  std::uint64_t highest = 0;
-  for (const std::string_view name : {"currentEpoch", "acceptedEpoch"}) {
-    const std::string path = fmt::format("{}/{}", directory, name);
-    if (!path_exists(path)) continue;
-    CONCLAVE_TRY_ASSIGN(const std::string text, read_file(path));
-    const auto epoch = whole_number(trim_spaces(text), 10);
-    if (!epoch) return fail(ErrorCode::corrupt, path + " does not contain a number");
-    highest = std::max(highest, *epoch);
-  }
-  return highest;
-}
-
-}  // namespace
-
-Result<ZooKeeperData> read_zookeeper_data(const std::string& data_dir, const std::string& log_dir,
-                                          std::ostream& err) {
-  const std::string snapshots_at = version_directory(data_dir);
-  const std::string logs_at = version_directory(log_dir);
-  ZooKeeperData data;
-  CONCLAVE_TRY_ASSIGN(DataTree tree, read_newest_snapshot(snapshots_at, data.snapshot, err));
-  // Listed only now, so that they reach at least as far as the snapshot.
-  CONCLAVE_TRY_ASSIGN(const auto logs, numbered_files(logs_at, "log."));
-  if (logs.empty()) {
+Result<void> ZooKeeperFiles::check_log_reaches_snapshot() const {
+  if (source_.is_snapshot_last && !snapshot_.empty()) return {};
+  if (!log_) {
     return refuse(fmt::format(
         "there is no transaction log in {}: name ZooKeeper's dataDir, and then its dataLogDir if "
-        "that is another directory",
-        logs_at));
+        "that is another directory{}{}",
+        source_.log_dir, snapshot_.empty() ? "" : ". ",
+        snapshot_.empty() ? "" : snapshot_is_last_advice));
   }
-  if (data.snapshot.empty() && logs.front().zxid != 1 &&
-      logs.front().zxid != first_epoch_start + 1) {
-    return refuse(
-        fmt::format("there is no valid snapshot in {}, and the log begins only at zxid {:#x}",
-                    snapshots_at, logs.front().zxid));
+  // No transaction has the zxid with which an epoch begins.
+  const auto if_logged = [](std::uint64_t zxid) {
+    return static_cast<std::uint32_t>(zxid) == 0 ? 0 : zxid;
+  };
+  const std::uint64_t needed =
+      std::max(if_logged(snapshot_zxid_), if_logged(tree().restored_zxid()));
+  const std::uint64_t logged = std::max(replay_.logged_zxid(), log_->zxid - 1);
+  if (logged >= needed) return {};
+  return fail(ErrorCode::corrupt,
+              fmt::format("the log ends at zxid {:#x}, but {} has changes up to {:#x}: the end of "
+                          "the log is missing. {}",
+                          logged, snapshot_, needed, snapshot_is_last_advice));
+}
+
+Result<void> ZooKeeperFiles::check_match() const {
+  const std::string mismatch = replay_.mismatch();
+  if (mismatch.empty() || source_.ignores_mismatch) return {};
+  return fail(ErrorCode::corrupt,
+              mismatch +
+                  ". A log is missing, or comes from another ensemble. Use the files of another "
+                  "server, or add -ignore-mismatch to import the tree as it is");
+}
+
+Result<void> ZooKeeperFiles::catch_up(bool to_the_end) {
+  const std::uint64_t known = tree().zxid();
+  CONCLAVE_TRY_ASSIGN(const auto snapshots, list(source_.data_dir, "snapshot."));
+  CONCLAVE_TRY(read_logs(to_the_end));
+  // The log passes through the server's own snapshots, but not through one from its leader.
+  for (const File& snapshot : snapshots) {
+    const auto skips = [&](const auto& jump) {
+      return jump.first < snapshot.zxid && snapshot.zxid < jump.second;
+    };
+    if (snapshot.zxid > tree().zxid() ||
+        (snapshot.zxid > known && std::ranges::any_of(replay_.jumps(), skips)))
+      return fail(ErrorCode::conflict, "the log does not lead to " + snapshot.name);
   }
-  Progress progress(err, "Reading the log");
-  for (std::size_t i = 0; i < logs.size(); ++i) {
-    if (i + 1 < logs.size() && logs[i + 1].zxid <= tree.zxid() + 1) continue;
-    CONCLAVE_TRY(
-        in_context(logs[i].path, replay_log_file(logs[i], tree, data.transactions, progress)));
+  return check_match();
+}
+
+bool ZooKeeperFiles::is_being_written() const {
+  struct stat file{};
+  if (!log_ || ::stat(log_->path.c_str(), &file) != 0) return false;
+  const std::vector<std::string> none;
+  for (const std::string& process : list_directory("/proc").value_or(none)) {
+    if (!is_decimal(process)) continue;
+    const std::string folder = "/proc/" + process + "/fd/";
+    for (const std::string& number : list_directory(folder).value_or(none)) {
+      if (is_writer_of(folder + number, file)) return true;
+    }
   }
-  data.last_zxid = tree.zxid();
-  CONCLAVE_TRY_ASSIGN(data.content, std::move(tree).finish());
-  CONCLAVE_TRY_ASSIGN(const std::uint64_t stored, read_stored_epoch(snapshots_at));
-  const std::uint64_t epoch = std::max(stored, data.content.highest_zxid >> 32);
+  return false;
+}
+
+std::vector<std::string> ZooKeeperFiles::doubts() const {
+  std::vector<std::string> sentences = replay_.doubts();
+  if (const std::string mismatch = replay_.mismatch(); !mismatch.empty())
+    sentences.push_back("The files do not match: " + mismatch + ".");
+  if (tree().restored_zxid() > tree().zxid()) {
+    sentences.push_back(fmt::format(
+        "{} was written while clients wrote, so without the log it has only parts of the "
+        "transactions from zxid {:#x} to {:#x}.",
+        snapshot_, tree().zxid() + 1, tree().restored_zxid()));
+  }
+  const std::uint64_t epoch = read_stored_epoch(source_.data_dir, "currentEpoch").value_or(0);
+  if (epoch > tree().zxid() >> 32) {
+    sentences.push_back(fmt::format(
+        "The server has reached epoch {}, but the log ends at zxid {:#x}. If a client has "
+        "connected or written since that election, a log is missing.",
+        epoch, tree().zxid()));
+  }
+  return sentences;
+}
+
+Result<std::uint64_t> ZooKeeperFiles::next_epoch_zxid() const {
+  CONCLAVE_TRY_ASSIGN(const auto current, read_stored_epoch(source_.data_dir, "currentEpoch"));
+  CONCLAVE_TRY_ASSIGN(const auto accepted, read_stored_epoch(source_.data_dir, "acceptedEpoch"));
+  const std::uint64_t epoch = std::max({current, accepted, tree().highest_zxid() >> 32});
   if (epoch > zk_epoch_max) return refuse(fmt::format("the epoch {} is too high", epoch));
-  data.finishes_at = (epoch + 1) << 32;
-  return data;
+  return (epoch + 1) << 32;
 }
 
 }  // namespace conclave::cli

@@ -1,29 +1,78 @@
 #pragma once
 
-/// Reads a ZooKeeper server's data directory, also while the server runs. The tree and one file at
-/// a time are held in memory.
+/// Reads a ZooKeeper server's files, and follows its log while the server runs. The tree and one
+/// file at a time are held in memory. Blocking.
 
 #include <cstdint>
 #include <iosfwd>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "base/core/result.h"
-#include "cli/commands/import/zookeeper/data_tree.h"
+#include "cli/commands/import/zookeeper/log_replay.h"
 
 namespace conclave::cli {
 
-struct ZooKeeperData {
-  ZooKeeperContent content;
-  std::string snapshot;  ///< The name of the file that was used; "" = none.
-  std::uint64_t transactions = 0;
-  std::uint64_t last_zxid = 0;
-  /// The start of the next epoch: no client of this ensemble has seen a higher zxid.
-  std::uint64_t finishes_at = 0;
+struct ZooKeeperSource {
+  /// Each may also be named by its `version-2`.
+  std::string data_dir;
+  std::string log_dir;
+  bool is_snapshot_last = false;  ///< The log may be missing, or end before the snapshot.
+  bool ignores_mismatch = false;  ///< LogReplay::mismatch() is only a doubt.
+  bool requires_login = false;    ///< Its zoo.cfg lets in only clients that authenticate.
+  bool skips_acl = false;         ///< Its zoo.cfg turns ACLs off.
 };
 
-/// Each directory may also be named by its `version-2`. Snapshots that are skipped are reported on
-/// `err`.
-Result<ZooKeeperData> read_zookeeper_data(const std::string& data_dir, const std::string& log_dir,
-                                          std::ostream& err);
+/// Takes the directories from the text of a zoo.cfg.
+Result<ZooKeeperSource> read_zoo_cfg(std::string_view text);
+
+class ZooKeeperFiles {
+ public:
+  /// Reads the newest valid snapshot and the logs. Snapshots that are skipped are reported on
+  /// `err`.
+  static Result<ZooKeeperFiles> read(ZooKeeperSource source, std::ostream& err);
+
+  /// Applies what was logged since. It reads only that, or with `to_the_end` also the zeros after
+  /// it, to find damage. After an error, the tree is of no use: the server may have dropped
+  /// proposals, or received a snapshot from its leader. Call read() again.
+  Result<void> catch_up(bool to_the_end = false);
+  /// Whether a process that this one can see has the newest log open for writing.
+  bool is_being_written() const;
+
+  DataTree& tree() { return replay_.tree(); }
+  const DataTree& tree() const { return replay_.tree(); }
+  const ZooKeeperSource& source() const { return source_; }
+  /// The name of the file that was used; "" = none.
+  const std::string& snapshot() const { return snapshot_; }
+  std::uint64_t transactions() const { return replay_.applied(); }
+  /// Sentences on what the files leave open.
+  std::vector<std::string> doubts() const;
+  /// The start of the next epoch: no client of this ensemble has seen a higher zxid.
+  Result<std::uint64_t> next_epoch_zxid() const;
+
+ private:
+  struct File {
+    std::uint64_t zxid;
+    std::string name;
+    std::string path;
+  };
+
+  ZooKeeperFiles(ZooKeeperSource source, DataTree tree, std::string snapshot);
+
+  /// The files that are named by `prefix` and a zxid, by zxid.
+  static Result<std::vector<File>> list(const std::string& directory, std::string_view prefix);
+  Result<void> read_logs(bool to_the_end);
+  Result<void> read_log(bool to_the_end);
+  Result<void> check_log_reaches_snapshot() const;
+  Result<void> check_match() const;
+
+  ZooKeeperSource source_;
+  std::string snapshot_;
+  std::uint64_t snapshot_zxid_;
+  LogReplay replay_;
+  std::optional<File> log_;  ///< The newest one that was read.
+  LogCursor position_;
+};
 
 }  // namespace conclave::cli

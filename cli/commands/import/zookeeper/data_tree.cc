@@ -1,9 +1,11 @@
 #include "cli/commands/import/zookeeper/data_tree.h"
 
 #include <fmt/format.h>
+#include <zlib.h>
 #include <algorithm>
 #include <utility>
 
+#include "api/zookeeper/jute.h"
 #include "api/zookeeper/path.h"
 #include "api/zookeeper/reply.h"
 #include "base/core/hash.h"
@@ -14,24 +16,66 @@ namespace {
 
 namespace zk = api::zookeeper;
 
-/// ZooKeeper stores no passwords. It takes the first bytes of a java.util.Random that is seeded
-/// with the session id and a constant.
-std::string session_password(std::uint64_t id) {
-  constexpr std::uint64_t multiplier = 0x5DEECE66D;
-  std::uint64_t seed = id ^ 0xB3415C00 ^ multiplier;
-  std::string password;
-  while (password.size() < zk::password_bytes) {
-    seed = seed * multiplier + 0xB;
-    for (int shift = 16; shift < 48; shift += 8) password += static_cast<char>(seed >> shift);
-  }
-  return password;
-}
+constexpr std::uint64_t container_owner = std::uint64_t{1} << 63;
+constexpr std::uint64_t ttl_owner = std::uint64_t{0xFF} << 56;
+constexpr std::uint64_t ttl_owner_mask = (std::uint64_t{1} << 40) - 1;
 
 std::uint64_t highest_zxid_of(const zk::NodeState& state) {
   return std::max({state.czxid, state.mzxid, state.pzxid});
 }
 
+bool is_system_znode(std::string_view path) {
+  return std::ranges::count(zk::system_paths, path) > 0;
+}
+
+std::uint32_t continue_crc(std::uint32_t crc, std::string_view bytes) {
+  if (bytes.empty()) return crc;
+  return static_cast<std::uint32_t>(
+      ::crc32_z(crc, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size()));
+}
+
+std::uint32_t content_crc_of(std::string_view path, std::string_view data) {
+  return continue_crc(continue_crc(0, path == "/" ? "" : path), data);
+}
+
+std::uint64_t digest_of_node(std::string_view path, const DataTree::Node& node) {
+  if (path.starts_with("/zookeeper/")) return 0;
+  const zk::NodeState& state = node.state;
+  std::string stat;
+  stat.reserve(64);
+  for (const std::uint64_t zxid : {state.czxid, state.mzxid, state.pzxid})
+    append_u64_be(stat, zxid);
+  for (const std::int64_t time : {state.ctime, state.mtime})
+    append_u64_be(stat, static_cast<std::uint64_t>(time));
+  for (const std::int64_t count : {state.version, state.creations, state.aversion})
+    zk::append_int32(stat, count);
+  append_u64_be(stat, encode_owner(state));
+  return continue_crc(node.content_crc, stat);
+}
+
 }  // namespace
+
+std::uint64_t encode_owner(const zk::NodeState& state) {
+  if (state.is_container) return container_owner;
+  return state.ttl_ms != 0 ? ttl_owner | (state.ttl_ms & ttl_owner_mask) : state.owner;
+}
+
+/// Bits 40 to 55 of a session id are a part of the time, so they tell a TTL node from a session of
+/// the server with the id 255.
+void decode_owner(std::uint64_t owner, zk::NodeState& state) {
+  if (owner == container_owner) {
+    state.is_container = true;
+  } else if ((owner & ~ttl_owner_mask) == ttl_owner) {
+    state.ttl_ms = owner & ttl_owner_mask;
+  } else {
+    state.owner = owner;
+  }
+}
+
+bool is_in_subtree(std::string_view path, std::string_view top) {
+  return top == "/" ||
+         (path.starts_with(top) && (path.size() == top.size() || path[top.size()] == '/'));
+}
 
 void DataTree::Node::set_data(std::optional<std::string_view> bytes) {
   data = bytes.value_or(std::string_view());
@@ -43,55 +87,133 @@ DataTree::DataTree(std::uint64_t zxid) : zxid_(zxid) {
 }
 
 DataTree::SharedAcl DataTree::share(std::vector<zk::Acl> acl) {
-  if (acl.size() == 1 && acl.front() == zk::Acl{zk::perm::all, "world", "anyone"}) acl.clear();
+  static const SharedAcl open = std::make_shared<const std::vector<zk::Acl>>();
+  if (acl.empty() || acl == std::vector{zk::Acl{zk::perm::all, "world", "anyone"}}) return open;
   return std::make_shared<const std::vector<zk::Acl>>(std::move(acl));
 }
 
-DataTree::Node* DataTree::find(std::string_view path) {
+void DataTree::note_restored(std::uint64_t zxid) {
+  restored_zxid_ = std::max(restored_zxid_, zxid);
+}
+
+std::uint64_t DataTree::highest_zxid() const {
+  return std::max({zxid_, restored_zxid_, highest_zxid_of(find(zk::config_path)->state)});
+}
+
+const DataTree::Node* DataTree::find(std::string_view path) const {
   const auto at = nodes_.find(path);
   return at == nodes_.end() ? nullptr : &at->second;
 }
 
+void DataTree::count(Nodes::const_iterator at, bool is_added) {
+  const auto& [path, node] = *at;
+  if (changed_) changed_->insert(path);
+  const std::uint64_t digest = digest_of_node(path, node);
+  digest_ = is_added ? digest_ + digest : digest_ - digest;
+  if (node.state.owner == 0) return;
+  Paths& owned = ephemerals_[node.state.owner];
+  if (is_added) {
+    owned.insert(path);
+  } else {
+    owned.erase(path);
+    if (owned.empty()) ephemerals_.erase(node.state.owner);
+  }
+}
+
+void DataTree::update(Nodes::iterator at, const std::function<void(Node&)>& change) {
+  count(at, false);
+  change(at->second);
+  count(at, true);
+}
+
+/// The parent exists. A node that is replaced keeps its children.
 void DataTree::insert(std::string_view path, Node node) {
-  if (node.state.owner != 0) ephemerals_[node.state.owner].emplace_back(path);
-  nodes_.insert_or_assign(std::string(path), std::move(node));
+  if (is_system_znode(path)) {
+    node.state.owner = node.state.ttl_ms = 0;
+    node.state.is_container = false;
+  }
+  node.state.length = node.data.size();
+  node.content_crc = content_crc_of(path, node.data);
+  const auto [at, is_new] = nodes_.try_emplace(std::string(path));
+  if (!is_new) count(at, false);
+  node.state.children = at->second.state.children;
+  at->second = std::move(node);
+  count(at, true);
+  if (is_new && path != "/") ++nodes_.find(zk::parent_of(path))->second.state.children;
 }
 
 void DataTree::erase_subtree(std::string_view path) {
-  const std::string top(path);
-  // '0' follows '/'.
-  nodes_.erase(nodes_.lower_bound(top + '/'), nodes_.lower_bound(top + '0'));
+  const auto top = nodes_.find(path);
+  if (top == nodes_.end()) return;
+  if (top->second.state.children != 0) {
+    // '0' follows '/'.
+    const auto end = nodes_.lower_bound(top->first + '0');
+    for (auto at = nodes_.lower_bound(top->first + '/'); at != end; at = nodes_.erase(at))
+      count(at, false);
+  }
+  update(nodes_.find(zk::parent_of(path)), [](Node& parent) { --parent.state.children; });
+  count(top, false);
   nodes_.erase(top);
 }
 
 bool DataTree::restore(std::string_view path, Node node) {
-  if (find(zk::parent_of(path)) == nullptr) return false;
+  if (path.starts_with("//") || find(zk::parent_of(path)) == nullptr) return false;
   // The configuration's mzxid is its version, which need not be a transaction.
-  if (path != zk::config_path)
-    restored_zxid_ = std::max(restored_zxid_, highest_zxid_of(node.state));
+  if (path != zk::config_path) note_restored(highest_zxid_of(node.state));
   insert(path, std::move(node));
   return true;
 }
 
 void DataTree::create(std::string_view path, Node node, std::int32_t creations) {
-  Node* parent = find(zk::parent_of(path));
-  if (parent == nullptr || path == "/") return;
-  const std::int64_t count = creations == -1 ? parent->state.creations + 1 : creations;
-  if (count > parent->state.creations) {
-    parent->state.creations = count;
-    parent->state.pzxid = zxid_;
+  if (path.starts_with("//") || is_system_znode(path)) return;
+  const auto parent = nodes_.find(zk::parent_of(path));
+  if (parent == nodes_.end()) {
+    missed_parents_.emplace(zk::parent_of(path));
+    return;
   }
+  if (zxid_ > restored_zxid_ && nodes_.contains(path)) note_misfit(path);
+  update(parent, [&](Node& above) {
+    const std::int64_t created = creations == -1 ? above.state.creations + 1 : creations;
+    if (created <= above.state.creations) return;
+    above.state.creations = created;
+    above.state.pzxid = zxid_;
+  });
   // What the snapshot has here is newer, so the transactions that follow will make it again.
   erase_subtree(path);
   insert(path, std::move(node));
 }
 
 void DataTree::remove(std::string_view path) {
-  Node* parent = find(zk::parent_of(path));
-  if (parent == nullptr || path == "/") return;
-  parent->state.pzxid = std::max(parent->state.pzxid, zxid_);
+  if (const auto missed = missed_parents_.find(path); missed != missed_parents_.end())
+    missed_parents_.erase(missed);
+  const auto parent = nodes_.find(zk::parent_of(path));
+  if (parent == nodes_.end() || is_system_znode(path)) return;
+  update(parent, [&](Node& above) { above.state.pzxid = std::max(above.state.pzxid, zxid_); });
   // Descendants can only be those of a later node with this path.
   erase_subtree(path);
+}
+
+void DataTree::set_data(std::string_view path, std::optional<std::string_view> data,
+                        std::int32_t version, std::int64_t time_ms) {
+  const auto at = nodes_.find(path);
+  if (at == nodes_.end()) return;
+  update(at, [&](Node& node) {
+    node.set_data(data);
+    node.content_crc = content_crc_of(path, node.data);
+    node.state.length = node.data.size();
+    node.state.version = version;
+    node.state.mzxid = zxid_;
+    node.state.mtime = time_ms;
+  });
+}
+
+void DataTree::set_acl(std::string_view path, SharedAcl acl, std::int32_t version) {
+  const auto at = nodes_.find(path);
+  if (at == nodes_.end()) return;
+  update(at, [&](Node& node) {
+    node.acl = std::move(acl);
+    node.state.aversion = version;
+  });
 }
 
 void DataTree::open_session(std::uint64_t id, std::int32_t timeout_ms) {
@@ -100,67 +222,68 @@ void DataTree::open_session(std::uint64_t id, std::int32_t timeout_ms) {
 
 void DataTree::close_session(std::uint64_t id) {
   timeouts_ms_.erase(id);
-  const auto owned = ephemerals_.extract(id);
-  if (owned.empty()) return;
-  for (const std::string& path : owned.mapped()) {
-    if (const Node* node = find(path); node != nullptr && node->state.owner == id) remove(path);
-  }
+  while (ephemerals_.contains(id)) remove(std::string(*ephemerals_[id].begin()));
+}
+
+std::string DataTree::misfit() const {
+  return misfit_.empty() && !missed_parents_.empty() ? *missed_parents_.begin() : misfit_;
+}
+
+void DataTree::note_misfit(std::string_view path) {
+  if (misfit_.empty()) misfit_ = path;
 }
 
 std::uint64_t DataTree::drop_orphans() {
-  const std::size_t before = nodes_.size();
+  std::vector<std::string> orphans;
   for (const auto& [id, paths] : ephemerals_) {
-    if (timeouts_ms_.contains(id)) continue;
-    for (const std::string& path : paths) {
-      const Node* node = find(path);
-      if (node != nullptr && node->state.owner == id) erase_subtree(path);
-    }
+    if (!timeouts_ms_.contains(id)) orphans.insert(orphans.end(), paths.begin(), paths.end());
   }
+  const std::size_t before = nodes_.size();
+  for (const std::string& path : orphans) erase_subtree(path);
   return before - nodes_.size();
 }
 
-Result<ZooKeeperContent> DataTree::finish() && {
-  if (restored_zxid_ > zxid_) {
-    return fail(ErrorCode::corrupt,
-                fmt::format("the log ends at zxid {:#x}, but the snapshot has changes up to {:#x}: "
-                            "the end of the log is missing",
-                            zxid_, restored_zxid_));
+DataTree::Paths DataTree::take_changed() {
+  return std::exchange(changed_, Paths()).value_or(Paths());
+}
+
+Result<void> check_node(const DataTree::Nodes::value_type& node) {
+  const std::string& path = node.first;
+  if (!zk::is_valid_path(path))
+    return fail(ErrorCode::corrupt, fmt::format("the path {} is not valid", in_quotes(path)));
+  if (node.second.acl || path == zk::config_path) return {};
+  return fail(ErrorCode::corrupt,
+              fmt::format("the ACL of {} is in neither the snapshot nor the log", path));
+}
+
+zk::ImportedNode imported_node(const DataTree::Nodes::value_type& node) {
+  const auto& [path, known] = node;
+  if (path != zk::config_path) return {path, known.state, *known.acl, {known.data}};
+  // The list of ZooKeeper's servers would lead clients back to them.
+  zk::ImportedNode config{path, known.state, {{zk::perm::read, "world", "anyone"}}};
+  config.state.length = 0;
+  config.state.is_null = false;
+  return config;
+}
+
+std::vector<zk::ImportedSession> imported_sessions(const DataTree& tree) {
+  std::vector<zk::ImportedSession> sessions;
+  for (const auto& [id, timeout_ms] : tree.sessions())
+    sessions.push_back({id, static_cast<std::uint64_t>(timeout_ms), {derived_password_hash(id)}});
+  return sessions;
+}
+
+/// ZooKeeper stores no passwords. It takes the first bytes of a java.util.Random that is seeded
+/// with the session id and a constant.
+std::string derived_password_hash(std::uint64_t session) {
+  constexpr std::uint64_t multiplier = 0x5DEECE66D;
+  std::uint64_t seed = session ^ 0xB3415C00 ^ multiplier;
+  std::string password;
+  while (password.size() < zk::password_bytes) {
+    seed = seed * multiplier + 0xB;
+    for (int shift = 16; shift < 48; shift += 8) password += static_cast<char>(seed >> shift);
   }
-  ZooKeeperContent content;
-  content.highest_zxid = zxid_;
-  content.orphans = drop_orphans();
-  for (const std::string_view path : zk::system_paths) {
-    Node& node = nodes_.try_emplace(std::string(path), Node{.acl = share({})}).first->second;
-    node.state.owner = node.state.ttl_ms = 0;
-    node.state.is_container = false;
-    if (path != zk::config_path) continue;
-    node.set_data("");
-    node.acl = share({{zk::perm::read, "world", "anyone"}});
-  }
-  for (const auto& [path, node] : nodes_) {
-    Node* parent = find(zk::parent_of(path));
-    if (!zk::is_valid_path(path) || parent == nullptr)
-      return fail(ErrorCode::corrupt, fmt::format("the path {} is not valid", in_quotes(path)));
-    if (!node.acl) {
-      return fail(ErrorCode::corrupt,
-                  fmt::format("the ACL of {} is in neither the snapshot nor the log", path));
-    }
-    if (path != "/") ++parent->state.children;
-  }
-  content.nodes.reserve(nodes_.size());
-  while (!nodes_.empty()) {
-    auto taken = nodes_.extract(nodes_.begin());
-    Node& node = taken.mapped();
-    node.state.length = node.data.size();
-    content.highest_zxid = std::max(content.highest_zxid, highest_zxid_of(node.state));
-    content.nodes.push_back(
-        {std::move(taken.key()), node.state, *node.acl, {std::move(node.data)}});
-  }
-  for (const auto& [id, timeout_ms] : timeouts_ms_) {
-    content.sessions.push_back(
-        {id, static_cast<std::uint64_t>(timeout_ms), {sha256(session_password(id))}});
-  }
-  return content;
+  return sha256(password);
 }
 
 }  // namespace conclave::cli

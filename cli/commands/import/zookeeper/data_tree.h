@@ -3,12 +3,14 @@
 /// ZooKeeper's tree and sessions in memory, while its files are read. A snapshot is fuzzy: it was
 /// written while transactions went on, so each of its nodes may have any number of them already.
 /// The changes here give the right tree all the same, once all those transactions are replayed.
+/// The cost of a change does not depend on the size of the tree.
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,25 +20,28 @@
 
 namespace conclave::cli {
 
-/// What an import sends.
-struct ZooKeeperContent {
-  std::vector<api::zookeeper::ImportedNode> nodes;  ///< By path.
-  std::vector<api::zookeeper::ImportedSession> sessions;
-  std::uint64_t highest_zxid = 0;
-  std::uint64_t orphans = 0;  ///< Ephemeral nodes that were left out, because they had no session.
-};
+/// ZooKeeper's files mark containers and TTL nodes in the owner.
+std::uint64_t encode_owner(const api::zookeeper::NodeState& state);
+void decode_owner(std::uint64_t owner, api::zookeeper::NodeState& state);
+
+/// Whether `path` is `top` or lies below it.
+bool is_in_subtree(std::string_view path, std::string_view top);
 
 class DataTree {
  public:
   using SharedAcl = std::shared_ptr<const std::vector<api::zookeeper::Acl>>;
   struct Node {
-    api::zookeeper::NodeState state = {};  ///< Without `children` and `length`.
+    api::zookeeper::NodeState state = {};
     /// Null if a snapshot names a list that is newer than its table of lists.
     SharedAcl acl = {};
     std::string data = {};
+    std::uint32_t content_crc = 0;  ///< The tree sets it, like `children` and `length`.
 
     void set_data(std::optional<std::string_view> bytes);
   };
+  /// Parents come before their children.
+  using Nodes = std::map<std::string, Node, std::less<>>;
+  using Paths = std::set<std::string, std::less<>>;
 
   /// Has the system nodes. `zxid` is the last transaction that needs no replay.
   explicit DataTree(std::uint64_t zxid = 0);
@@ -45,33 +50,67 @@ class DataTree {
 
   std::uint64_t zxid() const { return zxid_; }
   void advance_to(std::uint64_t zxid) { zxid_ = zxid; }
+  /// The last transaction of which the snapshot is known to have a part.
+  std::uint64_t restored_zxid() const { return restored_zxid_; }
+  void note_restored(std::uint64_t zxid);
+  /// No client has seen a higher one.
+  std::uint64_t highest_zxid() const;
+
+  const Nodes& nodes() const { return nodes_; }
+  /// Null if the node is missing.
+  const Node* find(std::string_view path) const;
+  /// The timeout in ms, by id.
+  const std::map<std::uint64_t, std::int32_t>& sessions() const { return timeouts_ms_; }
+  /// Version 2 of the digest that ZooKeeper has computed since 3.6: a sum of the nodes' CRCs.
+  std::uint64_t digest() const { return digest_; }
 
   /// Adds a node of a snapshot. False if it has no parent.
   bool restore(std::string_view path, Node node);
 
+  // A transaction that misses its node changes nothing, because a later one removes that node.
   /// `creations` is the parent's count with this node; -1 = one more than it was.
   void create(std::string_view path, Node node, std::int32_t creations);
   void remove(std::string_view path);
-  /// Null if the node is missing.
-  Node* find(std::string_view path);
-
+  void set_data(std::string_view path, std::optional<std::string_view> data, std::int32_t version,
+                std::int64_t time_ms);
+  void set_acl(std::string_view path, SharedAcl acl, std::int32_t version);
   void open_session(std::uint64_t id, std::int32_t timeout_ms);
   void close_session(std::uint64_t id);
 
-  /// Fails if the replay has ended before the snapshot did, or if a node cannot be imported.
-  Result<ZooKeeperContent> finish() &&;
+  /// A path at which the transactions so far contradict the snapshot; "" = none.
+  std::string misfit() const;
+  void note_misfit(std::string_view path);
+
+  /// Removes the ephemeral nodes that have no session, and counts them. Call it after the replay.
+  std::uint64_t drop_orphans();
+  /// The paths that were changed or removed since the last call. The first call begins to note
+  /// them.
+  Paths take_changed();
 
  private:
   void insert(std::string_view path, Node node);
+  void update(Nodes::iterator at, const std::function<void(Node&)>& change);
   void erase_subtree(std::string_view path);
-  std::uint64_t drop_orphans();
+  /// Adds the node to the digest and the indexes, or takes it out.
+  void count(Nodes::const_iterator at, bool is_added);
 
   std::uint64_t zxid_;
-  std::uint64_t restored_zxid_ = 0;  ///< The highest in the snapshot.
-  std::map<std::string, Node, std::less<>> nodes_;
+  std::uint64_t restored_zxid_ = 0;
+  std::uint64_t digest_ = 0;
+  Nodes nodes_;
   std::map<std::uint64_t, std::int32_t> timeouts_ms_;
-  /// The paths that each session has owned. Some may be gone, or have another owner by now.
-  std::map<std::uint64_t, std::vector<std::string>> ephemerals_;
+  std::map<std::uint64_t, Paths> ephemerals_;
+  std::optional<Paths> changed_;
+  Paths missed_parents_;  ///< Each must be removed by a later transaction.
+  std::string misfit_;
 };
+
+/// Fails if the node's path is not valid, or its ACL is unknown.
+Result<void> check_node(const DataTree::Nodes::value_type& node);
+/// What an import sends for a node that has passed check_node().
+api::zookeeper::ImportedNode imported_node(const DataTree::Nodes::value_type& node);
+std::vector<api::zookeeper::ImportedSession> imported_sessions(const DataTree& tree);
+/// The SHA-256 of the password that ZooKeeper derives from a session's id.
+std::string derived_password_hash(std::uint64_t session);
 
 }  // namespace conclave::cli

@@ -1,191 +1,288 @@
 // `conclave import zookeeper`
 
 #include <fmt/format.h>
-#include <algorithm>
 #include <chrono>
-#include <span>
+#include <csignal>
+#include <filesystem>
+#include <optional>
+#include <set>
+#include <thread>
 #include <utility>
 
-#include "api/codec/writer.h"
-#include "api/zookeeper/acl.h"
 #include "api/zookeeper/path.h"
 #include "base/core/humanize.h"
+#include "base/core/printable.h"
+#include "base/run/file.h"
 #include "cli/commands/command.h"
 #include "cli/commands/import/consul/import_run.h"
 #include "cli/commands/import/zookeeper/data_directory.h"
+#include "cli/commands/import/zookeeper/tree_upload.h"
 #include "cli/commands/polling.h"
-#include "cli/commands/progress.h"
 
 namespace conclave::cli {
 namespace {
 
 namespace zk = api::zookeeper;
 
-/// Well below the server's limit, so that other writes do not wait long. A larger node goes alone.
-constexpr std::size_t zk_batch_bytes = 1 << 20;
-/// What an entry of an ACL is counted as, besides its id.
-constexpr std::size_t zk_acl_entry_bytes = 32;
-/// The pause doubles up to its maximum: 33 s in all.
-constexpr Polling zk_retries{.pause = std::chrono::milliseconds(100),
-                             .pause_max = std::chrono::seconds(3),
-                             .attempts_max = 16};
+constexpr Nanos zk_follow_pause = std::chrono::milliseconds(100);
+constexpr Nanos zk_report_pause = std::chrono::seconds(5);
+/// How long a ZooKeeper that was told to stop may go on after Ctrl-C.
+constexpr Polling zk_stop_wait{.pause = zk_follow_pause, .timeout = std::chrono::seconds(3)};
+/// A server that gets a snapshot from its leader has no usable files for a while.
+constexpr Polling zk_rereads{.pause = std::chrono::milliseconds(500),
+                             .pause_max = std::chrono::seconds(8),
+                             .attempts_max = 6};
 constexpr std::string_view zk_directories_expected =
-    "Expected flags, then ZooKeeper's dataDir, and optionally its dataLogDir";
+    "Expected flags, then ZooKeeper's dataDir and optionally its dataLogDir, or its zoo.cfg";
+constexpr std::string_view zk_needs_release = "that needs servers of release 0.4.0 or later";
 
-std::size_t acl_id_bytes(const zk::ImportedNode& node) {
-  std::size_t bytes = 0;
-  for (const zk::Acl& entry : node.acl) bytes += entry.id.size();
-  return bytes;
-}
-
-std::size_t request_bytes_of(const zk::ImportedNode& node) {
-  return node.path.size() + node.data.data.size() + acl_id_bytes(node) +
-         node.acl.size() * zk_acl_entry_bytes;
-}
-
-Result<void> check_importable(const zk::ImportedNode& node) {
-  if (const std::size_t bytes = request_bytes_of(node); bytes > zk::import_bytes_max) {
-    return refuse(fmt::format("the node {} has {} bytes, and at most {} can be imported", node.path,
-                              bytes, zk::import_bytes_max));
+Result<ZooKeeperSource> zookeeper_source(const Invocation& call) {
+  const Arguments& given = call.arguments;
+  ZooKeeperSource source{given.front(), given.back()};
+  if (std::error_code unknown;
+      given.size() == 1 && std::filesystem::is_regular_file(given.front(), unknown)) {
+    CONCLAVE_TRY_ASSIGN(const std::string text, read_file(given.front(), 1 << 20));
+    CONCLAVE_TRY_ASSIGN(source, in_context(given.front(), read_zoo_cfg(text)));
   }
-  if (node.acl.size() > zk::acl_entries_max || acl_id_bytes(node) > zk::acl_bytes_max) {
-    return refuse(fmt::format("the ACL of {} has more than {} entries or {} bytes", node.path,
-                              zk::acl_entries_max, zk::acl_bytes_max));
-  }
-  return {};
+  source.is_snapshot_last = call.flags.is_on("snapshot-is-last");
+  source.ignores_mismatch = call.flags.is_on("ignore-mismatch");
+  return source;
 }
 
-class TreeUpload {
+Result<ImportPlan> zookeeper_import_plan(const ParsedFlags& flags) {
+  const ImportPlan plan{flags.value("path").value_or("/"), flags.text("below"),
+                        flags.is_on("overwrite")};
+  if (!flags.value("below")) {
+    if (flags.value("path")) return refuse("-path needs -below");
+    return plan;
+  }
+  if (flags.is_on("follow") || plan.overwrites)
+    return refuse("-below adds a subtree once, so it takes neither -follow nor -overwrite");
+  if (!zk::is_valid_path(plan.path)) return refuse(in_quotes(plan.path) + " is not a valid path");
+  if (!zk::is_valid_path(plan.below) || plan.below == "/" ||
+      is_in_subtree(plan.below, "/zookeeper"))
+    return refuse("-below takes a new path outside /zookeeper, such as /kafka");
+  return plan;
+}
+
+class ZooKeeperImport {
  public:
-  TreeUpload(Terminal& terminal, const AgentClient& client)
-      : terminal_(terminal), client_(client) {}
+  ZooKeeperImport(const Invocation& call, ImportPlan plan, ZooKeeperFiles files)
+      : call_(call),
+        plan_(std::move(plan)),
+        files_(std::move(files)),
+        upload_(call.terminal, call.client()) {}
 
-  /// Repeats the request until the server has done all of it.
-  Result<void> send(const zk::ImportRequest& request) {
-    const std::string body = api::to_json(request);
-    for (;;) {
-      CONCLAVE_TRY_ASSIGN(const std::string text, put_with_retries(body));
-      CONCLAVE_TRY_ASSIGN(const auto response, decode_answer<zk::ImportResponse>(text));
-      written_ += response.written;
-      deleted_ += response.deleted;
-      if (response.is_done) return {};
+  Result<void> run() {
+    const bool is_dry_run = call_.flags.is_on("dry-run");
+    follows_ = call_.flags.is_on("follow") && !is_dry_run;
+    // Without them, the tree's digest would no longer be ZooKeeper's.
+    const std::uint64_t orphans = follows_ ? 0 : files_.tree().drop_orphans();
+    describe_files();
+    report_orphans(orphans);
+    CONCLAVE_TRY_ASSIGN(const std::uint64_t zxid, files_.next_epoch_zxid());
+    CONCLAVE_TRY(ask_destination(is_dry_run));
+    CONCLAVE_TRY(in_context("nothing was written", check()));
+    if (is_dry_run) {
+      call_.out << "Nothing was written.\n";
+      return {};
     }
+    if (!plan_.below.empty()) return add_below(zxid);
+    CONCLAVE_TRY(upload_.send({.begins = true, .overwrites = plan_.overwrites}));
+    const Result<void> done = replace_tree();
+    if (done || done.error().reason == Reason::no_import) return done;
+    return fail(done.error().code,
+                done.error().message +
+                    ". The port stays closed: run the import again, or end it with `conclave "
+                    "import zookeeper -abort`");
   }
-
-  Result<void> send_nodes(std::vector<zk::ImportedNode> nodes) {
-    Progress progress(terminal_.err, "Importing");
-    std::vector<std::pair<std::string, zk::ImportedNode*>> order;
-    order.reserve(nodes.size());
-    std::uint64_t total = 0;
-    for (zk::ImportedNode& node : nodes) {
-      order.emplace_back(zk::locator_of(node.path), &node);
-      total += request_bytes_of(node);
-    }
-    std::ranges::sort(order);
-    progress.set_total(total);
-    // The first is the root, whose locator is the lowest of all.
-    for (auto next = order.begin(); next != order.end();) {
-      zk::LocatorRange range{.from = {next->first}};
-      std::vector<zk::ImportedNode> batch;
-      std::size_t bytes = 0;
-      do {
-        bytes += request_bytes_of(*next->second);
-        batch.push_back(std::move(*next->second));
-        ++next;
-      } while (next != order.end() && batch.size() < zk::import_items_max &&
-               bytes + request_bytes_of(*next->second) <= zk_batch_bytes);
-      if (next != order.end()) range.until = {next->first};
-      CONCLAVE_TRY(send({.range = std::move(range), .nodes = std::move(batch)}));
-      progress.add(bytes);
-    }
-    return {};
-  }
-
-  Result<void> send_sessions(std::span<const zk::ImportedSession> sessions) {
-    while (!sessions.empty()) {
-      const auto batch = sessions.first(std::min(sessions.size(), zk::import_items_max));
-      CONCLAVE_TRY(send({.sessions = {batch.begin(), batch.end()}}));
-      sessions = sessions.subspan(batch.size());
-    }
-    return {};
-  }
-
-  std::uint64_t written() const { return written_; }
-  std::uint64_t deleted() const { return deleted_; }
 
  private:
-  /// Each request of an import may be repeated, so an unknown outcome is retried too.
-  Result<std::string> put_with_retries(const std::string& body) {
-    const auto put = [&] { return client_.expect_ok("PUT", "/v1/zookeeper/import", {}, body); };
-    return poll_while(zk_retries, put, [&](const Result<std::string>& text) {
-      has_answered_ = has_answered_ || text || text.error().code != ErrorCode::io;
-      // An agent that has never answered is probably at another address.
-      if (text || !has_answered_) return false;
-      const Error& error = text.error();
-      return (!is_rejection(error) || error.code == ErrorCode::too_many) &&
-             announce_retry(terminal_, error);
-    });
+  void describe_files() const {
+    const DataTree& tree = files_.tree();
+    std::uint64_t ephemerals = 0;
+    std::uint64_t bytes = 0;
+    for (const auto& [path, node] : tree.nodes()) {
+      ephemerals += node.state.owner != 0 ? 1 : 0;
+      bytes += path == zk::config_path ? 0 : node.state.length;
+    }
+    call_.out << fmt::format("Read {}{}, up to zxid {:#x}: {} ({} ephemeral, {} of data) and {}.",
+                             files_.snapshot().empty() ? "" : files_.snapshot() + " and ",
+                             counted(files_.transactions(), "transaction"), tree.zxid(),
+                             counted(tree.nodes().size(), "node"), ephemerals,
+                             bytes_in_words(static_cast<double>(bytes)),
+                             counted(tree.sessions().size(), "session"))
+              << std::endl;
   }
 
-  Terminal& terminal_;
-  const AgentClient& client_;
-  bool has_answered_ = false;
-  std::uint64_t written_ = 0;
-  std::uint64_t deleted_ = 0;
-};
-
-void describe_zookeeper_data(std::ostream& out, const ZooKeeperData& data) {
-  std::uint64_t ephemerals = 0;
-  std::uint64_t bytes = 0;
-  for (const zk::ImportedNode& node : data.content.nodes) {
-    ephemerals += node.state.owner != 0 ? 1 : 0;
-    bytes += node.state.length;
+  void report_orphans(std::uint64_t count) const {
+    if (count != 0)
+      call_.out << fmt::format("Left out {} without a session.\n",
+                               counted(count, "ephemeral node"));
   }
-  out << fmt::format("Read {}{}, up to zxid {:#x}: {} ({} ephemeral, {} of data) and {}.\n",
-                     data.snapshot.empty() ? "" : data.snapshot + " and ",
-                     counted(data.transactions, "transaction"), data.last_zxid,
-                     counted(data.content.nodes.size(), "node"), ephemerals,
-                     bytes_in_words(static_cast<double>(bytes)),
-                     counted(data.content.sessions.size(), "session"));
-  if (data.content.orphans != 0) {
-    out << fmt::format("Left out {} without a session.\n",
-                       counted(data.content.orphans, "ephemeral node"));
-  }
-  out.flush();
-}
 
-Result<void> import_zookeeper_files(Terminal& terminal, const ParsedFlags& flags,
-                                    const AgentClient& client) {
-  const std::vector<std::string>& directories = flags.positionals();
-  CONCLAVE_TRY_ASSIGN(ZooKeeperData data,
-                      read_zookeeper_data(directories.front(), directories.back(), terminal.err));
-  describe_zookeeper_data(terminal.out, data);
-  for (const zk::ImportedNode& node : data.content.nodes) CONCLAVE_TRY(check_importable(node));
-  if (flags.is_on("dry-run")) {
-    terminal.out << "Nothing was written.\n";
+  void warn(const std::vector<std::string>& sentences) {
+    for (const std::string& sentence : sentences) {
+      if (warned_.insert(sentence).second) call_.err << "Warning: " << sentence << std::endl;
+    }
+  }
+
+  /// A dry run may be made where no agent is, and a plain import may go to a server of 0.3.0.
+  Result<void> ask_destination(bool is_dry_run) {
+    auto described = upload_.describe(plan_.below.empty() ? "/" : plan_.below);
+    if (described) {
+      destination_ = std::move(*described);
+      return {};
+    }
+    const bool is_old = described.error().code == ErrorCode::bad_request;
+    if (!is_dry_run && !is_old) return std::unexpected(described.error());
+    if (!is_dry_run && (follows_ || !plan_.below.empty() || plan_.requires_login))
+      return refuse(std::string(zk_needs_release));
+    warn({fmt::format(
+        "Only the files were checked, not the cluster's limits and identities: {}.",
+        is_old ? std::string(zk_needs_release) : printable(described.error().message))});
     return {};
   }
-  TreeUpload upload(terminal, client);
-  CONCLAVE_TRY(upload.send({.begins = true, .overwrites = flags.is_on("overwrite")}));
-  Result<void> done = upload.send_nodes(std::move(data.content.nodes));
-  if (done) done = upload.send_sessions(data.content.sessions);
-  if (done) done = upload.send({.finishes_at = data.finishes_at});
-  if (!done) {
-    if (done.error().reason == Reason::no_import) return done;
-    return fail(done.error().code,
-                done.error().message + "; the port stays closed until an import has finished");
+
+  Result<void> check() {
+    const ImportFindings findings = check_import(files_.tree(), plan_, destination_);
+    warn(files_.doubts());
+    warn(findings.warnings);
+    if (findings.obstacles.empty()) return {};
+    for (const std::string& obstacle : findings.obstacles) call_.err << obstacle << "\n";
+    return refuse(counted(findings.obstacles.size(), "check") + " failed");
   }
-  terminal.out << fmt::format("Wrote {} and {}, and deleted {}. The next zxid is above {:#x}.\n",
-                              counted(upload.written(), "node"),
-                              counted(data.content.sessions.size(), "session"),
-                              counted(upload.deleted(), "node"), data.finishes_at);
-  return {};
+
+  Result<void> add_below(std::uint64_t zxid) {
+    if (const auto done = upload_.send_below(files_.tree(), plan_, zxid); !done) {
+      return fail(done.error().code,
+                  fmt::format("{}. If {} exists now, it is incomplete: delete it, and import again",
+                              done.error().message, plan_.below));
+    }
+    call_.out << fmt::format(
+        "Wrote {} at {}, without sessions and ephemeral nodes. The next zxid is above {:#x}.\n",
+        counted(upload_.written(), "node"), plan_.below, zxid);
+    return {};
+  }
+
+  Result<void> replace_tree() {
+    CONCLAVE_TRY(upload_.send_all(files_.tree()));
+    if (follows_) CONCLAVE_TRY(follow());
+    const DataTree& tree = files_.tree();
+    CONCLAVE_TRY_ASSIGN(const std::uint64_t zxid, files_.next_epoch_zxid());
+    CONCLAVE_TRY(upload_.send_sessions(tree));
+    if (destination_) {
+      CONCLAVE_TRY_ASSIGN(const auto now, upload_.describe("/"));
+      if (!now.is_importing)
+        return fail(ErrorCode::conflict, Reason::no_import, "the import was aborted: run it again");
+      if (now.nodes != tree.nodes().size()) return refuse("another import has changed the tree");
+    }
+    CONCLAVE_TRY(upload_.send({.finishes_at = zxid}));
+    call_.out << fmt::format("Wrote {} and {}, and deleted {}. The next zxid is above {:#x}.",
+                             counted(upload_.written(), "node"),
+                             counted(tree.sessions().size(), "session"),
+                             counted(upload_.deleted(), "node"), zxid)
+              << std::endl;
+    return {};
+  }
+
+  /// Returns once the user has asked for the end, and the server has all that ZooKeeper logged.
+  Result<void> follow() {
+    files_.tree().take_changed();
+    CONCLAVE_TRY(copy_changes());
+    for (std::string_view notice = "Following the log. Stop ZooKeeper, then press Ctrl-C.";;) {
+      catch_finish_request({SIGINT, SIGTERM});
+      call_.out << notice << std::endl;
+      CONCLAVE_TRY(copy_until_asked());
+      CONCLAVE_TRY_ASSIGN(const bool is_running, copy_until_stopped());
+      if (!is_running) break;
+      notice = "ZooKeeper still runs, so the import goes on. Stop it, then press Ctrl-C again.";
+    }
+    CONCLAVE_TRY(copy_changes(true));
+    warn(files_.doubts());
+    report_orphans(files_.tree().drop_orphans());
+    call_.out << fmt::format("The log ends at zxid {:#x}.\n", files_.tree().zxid());
+    return upload_.send_changes(files_.tree(), files_.tree().take_changed());
+  }
+
+  Result<void> copy_until_asked() {
+    std::optional<std::uint64_t> reported;
+    for (Nanos report_at{}; !is_finish_requested(); std::this_thread::sleep_for(zk_follow_pause)) {
+      CONCLAVE_TRY(copy_changes());
+      const Nanos now = system_clock().boot_now();
+      if (reported == files_.tree().zxid() || now < report_at) continue;
+      reported = files_.tree().zxid();
+      report_at = now + zk_report_pause;
+      call_.out << fmt::format("In sync up to zxid {:#x}.", *reported) << std::endl;
+    }
+    return {};
+  }
+
+  /// Returns whether ZooKeeper still runs: it has its log open, or the log grows.
+  Result<bool> copy_until_stopped() {
+    std::optional<std::uint64_t> zxid;
+    const auto is_running = [&]() -> Result<bool> {
+      const bool is_open = files_.is_being_written();
+      CONCLAVE_TRY(copy_changes());
+      return std::exchange(zxid, files_.tree().zxid()) != files_.tree().zxid() || is_open;
+    };
+    return poll_while(zk_stop_wait, is_running,
+                      [](const Result<bool>& runs) { return runs.value_or(false); });
+  }
+
+  Result<void> copy_changes(bool is_last = false) {
+    const Result<void> read = files_.catch_up(is_last);
+    if (read) return upload_.send_changes(files_.tree(), files_.tree().take_changed());
+    call_.err << "Reading all files again: " << printable(read.error().message) << std::endl;
+    const auto read_again = [&] { return ZooKeeperFiles::read(files_.source(), call_.err); };
+    CONCLAVE_TRY_ASSIGN(files_, poll_while(zk_rereads, read_again, [&](const auto& files) {
+                          return !files && !is_finish_requested() &&
+                                 announce_retry(call_.terminal, files.error());
+                        }));
+    plan_.overwrites = true;  // The nodes at the server are this import's own.
+    CONCLAVE_TRY(check());
+    CONCLAVE_TRY(upload_.send_all(files_.tree()));
+    files_.tree().take_changed();
+    return {};
+  }
+
+  const Invocation& call_;
+  ImportPlan plan_;
+  ZooKeeperFiles files_;
+  TreeUpload upload_;
+  bool follows_ = false;
+  std::optional<zk::ImportDestination> destination_;
+  std::set<std::string> warned_;
+};
+
+Result<int> abort_zookeeper_import(const Invocation& call) {
+  if (!call.arguments.empty() || call.flags.is_on("dry-run") || call.flags.value("below"))
+    return refuse("-abort takes no directory, and neither -dry-run nor -below");
+  TreeUpload upload(call.terminal, call.client());
+  const auto before = upload.describe("/");
+  if (!before && before.error().code == ErrorCode::bad_request)
+    return refuse(std::string(zk_needs_release));
+  if (!before) return std::unexpected(before.error());
+  if (!before->is_importing) {
+    call.out << "No import is under way. Nothing was changed.\n";
+    return exit_ok;
+  }
+  CONCLAVE_TRY(upload.send({.aborts = true}));
+  call.out << fmt::format("Deleted {} and all sessions. The port is open, with an empty tree.\n",
+                          counted(upload.deleted(), "node"));
+  return exit_ok;
 }
 
 Result<int> run_import_zookeeper(const Invocation& call) {
-  if (call.arguments.back().starts_with('-'))
+  if (call.flags.is_on("abort")) return abort_zookeeper_import(call);
+  if (call.arguments.empty() || call.arguments.back().starts_with('-'))
     return complain(call.terminal, zk_directories_expected);
-  CONCLAVE_TRY(import_zookeeper_files(call.terminal, call.flags, call.client()));
+  CONCLAVE_TRY_ASSIGN(ImportPlan plan, zookeeper_import_plan(call.flags));
+  CONCLAVE_TRY_ASSIGN(const ZooKeeperSource source, zookeeper_source(call));
+  plan.requires_login = source.requires_login;
+  plan.skips_acl = source.skips_acl;
+  CONCLAVE_TRY_ASSIGN(ZooKeeperFiles files, ZooKeeperFiles::read(source, call.err));
+  CONCLAVE_TRY(ZooKeeperImport(call, std::move(plan), std::move(files)).run());
   return exit_ok;
 }
 
@@ -197,17 +294,29 @@ const Command import_zookeeper_command{
     .synopsis = "[flags] DIR [LOGDIR]",
     .help = R"(
   Replaces the nodes and sessions behind the ZooKeeper port with those in a ZooKeeper server's
-  files. DIR is its dataDir, and LOGDIR its dataLogDir if that is another directory. The files are
-  only read. Every Stat, ACL, sequence counter and session is kept.
+  files. DIR is its dataDir or its zoo.cfg, and LOGDIR its dataLogDir if that is another directory.
+  The files are only read. Every Stat, ACL, sequence counter and session is kept. Before it writes,
+  the command lists what will not work. The port closes every connection during an import.
 
-  Import once while ZooKeeper runs. Then stop it, and import again from the server with the highest
-  zxid, which writes only what differs. The port closes every connection during an import.
+  With -follow, it goes on copying ZooKeeper's log. Stop ZooKeeper, this server last, and press
+  Ctrl-C: it writes the last changes and opens the port.
 
-      $ conclave import zookeeper -dry-run /var/lib/zookeeper
-      $ conclave import zookeeper /var/lib/zookeeper)",
-    .flags = {{"overwrite", true, "import even if clients have written since the last import"},
-              {"dry-run", true, "only read and check the files"}},
-    .arguments = between(1, 2, zk_directories_expected),
+      $ conclave import zookeeper -dry-run /etc/zookeeper/conf/zoo.cfg
+      $ conclave import zookeeper -follow /var/lib/zookeeper
+
+  With -below, it adds the tree at a new path, without its sessions. The port stays open.
+
+      $ conclave import zookeeper -below /solr /var/lib/zookeeper)",
+    .flags = {{"dry-run", true, "only check the files and the cluster"},
+              {"follow", true, "copy further changes until Ctrl-C or SIGTERM"},
+              {"overwrite", true, "replace nodes of clients or of another ensemble"},
+              {"below", false, "add the tree at this new path, and keep all other nodes"},
+              {"path", false, "with -below: take only this subtree [/]"},
+              {"snapshot-is-last", true, "accept a snapshot without the log that follows it"},
+              {"ignore-mismatch", true,
+               "accept a log that does not fit the snapshot or its digest"},
+              {"abort", true, "end an unfinished import: delete all nodes, and open the port"}},
+    .arguments = between(0, 2, zk_directories_expected),
     .error_prefix = "Error importing: ",
     .run = run_import_zookeeper,
 };

@@ -1,0 +1,43 @@
+#pragma once
+
+/// Finds what will not work after an import from ZooKeeper, before anything is written. Pure.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/zookeeper/import_request.h"
+#include "cli/commands/import/zookeeper/data_tree.h"
+
+namespace conclave::cli {
+
+struct ImportPlan {
+  std::string path = "/";  ///< The subtree of the source.
+  std::string below = {};  ///< Where it goes; "" = it replaces the tree.
+  bool overwrites = false;
+  bool requires_login = false;  ///< The source let in only clients that authenticate.
+  bool skips_acl = false;       ///< The source did not apply its ACLs.
+
+  /// Whether the node is imported. Below a path, ephemeral nodes and /zookeeper are not.
+  bool takes(const DataTree::Nodes::value_type& node) const;
+  /// The path of a node at the destination.
+  std::string moved(const std::string& source_path) const;
+};
+
+/// Each is a sentence, or two, and names what helps.
+struct ImportFindings {
+  std::vector<std::string> obstacles;  ///< They stop the import.
+  std::vector<std::string> warnings;
+};
+
+/// The path, ACL and data of a node, as they count against the limit of a request.
+std::uint64_t import_bytes_of(const DataTree::Nodes::value_type& node);
+/// Why a node that has passed check_node() cannot be imported; "" = it can.
+std::string obstacle_of(const DataTree::Nodes::value_type& node, std::uint64_t node_bytes_max);
+
+/// Without a destination, it checks what the files alone show.
+ImportFindings check_import(const DataTree& tree, const ImportPlan& plan,
+                            const std::optional<api::zookeeper::ImportDestination>& destination);
+
+}  // namespace conclave::cli

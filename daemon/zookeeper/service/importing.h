@@ -1,0 +1,17 @@
+#pragma once
+
+/// The server's side of `conclave import zookeeper`. It needs `acl:write`.
+
+#include "api/zookeeper/import_request.h"
+#include "daemon/request/context.h"
+#include "daemon/request/requester.h"
+#include "daemon/tables/zookeeper/nodes.h"
+
+namespace conclave::daemon::zookeeper {
+
+/// Compares the request with the state, and commits what differs. Its cost does not depend on the
+/// size of the tree.
+Task<Result<ImportResponse>> import_part(AccessContext* context, const Requester* requester,
+                                         ImportRequest request);
+
+}  // namespace conclave::daemon::zookeeper
