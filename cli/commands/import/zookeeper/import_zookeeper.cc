@@ -50,8 +50,7 @@ Result<ZooKeeperSource> zookeeper_source(const Invocation& call) {
 }
 
 Result<ImportPlan> zookeeper_import_plan(const ParsedFlags& flags) {
-  const ImportPlan plan{flags.value("path").value_or("/"), flags.text("below"),
-                        flags.is_on("overwrite")};
+  ImportPlan plan{flags.value("path").value_or("/"), flags.text("below"), flags.is_on("overwrite")};
   if (!flags.value("below")) {
     if (flags.value("path")) return refuse("-path needs -below");
     return plan;
