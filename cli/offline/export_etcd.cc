@@ -28,13 +28,11 @@ Result<daemon::etcd::Exported> write_etcd_snapshot(const Descriptor& state, cons
 Result<int> run_export_etcd(const Invocation& call) {
   const std::string& path = call.arguments.front();
   if (path_exists(path)) return refuse(path + " exists already");
-  const auto snapshot = call.flags.value("snapshot");
-  CONCLAVE_TRY_ASSIGN(const SavedState state,
-                      snapshot ? unpack_snapshot(*snapshot) : download_snapshot(call.client()));
-  CONCLAVE_TRY_ASSIGN(const bool is_consul, is_consul_state(state.file));
+  CONCLAVE_TRY_ASSIGN(const Descriptor state, exported_state(call));
+  CONCLAVE_TRY_ASSIGN(const bool is_consul, is_consul_state(state));
   if (is_consul) return refuse("a snapshot in Consul's format has no etcd keys");
   const std::string part = path + "." + random_uuid();
-  const auto exported = write_etcd_snapshot(state.file, part, path);
+  const auto exported = write_etcd_snapshot(state, part, path);
   ::unlink(part.c_str());
   if (!exported) return std::unexpected(exported.error());
   const api::etcd::SnapshotFacts& facts = exported->facts;

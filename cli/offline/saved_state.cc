@@ -6,8 +6,10 @@
 
 #include <cerrno>
 #include <cstdlib>
+#include <filesystem>
 
 #include "api/formats/archive/archive_reader.h"
+#include "cli/commands/progress.h"
 #include "daemon/snapshot/snapshot_reader.h"
 #include "daemon/tables/registry.h"
 
@@ -18,7 +20,9 @@ constexpr std::size_t piece_bytes = 256 << 10;
 
 /// A file that is gone when it is closed.
 Result<Descriptor> temporary_file() {
-  std::string path = "/tmp/conclave-inspect-XXXXXX";
+  std::error_code ignored;
+  const std::filesystem::path named = std::filesystem::temp_directory_path(ignored);
+  std::string path = (named.empty() ? "/tmp" : named) / "conclave-inspect-XXXXXX";
   Descriptor file(::mkstemp(path.data()));
   if (!file) return fail_errno("create", path, errno);
   ::unlink(path.c_str());
@@ -55,14 +59,21 @@ Result<SavedState> unpack_snapshot(const std::string& path) {
   return unpack([&](api::ArchiveReader& reader) { return feed_file(archive, path, reader); });
 }
 
-Result<SavedState> download_snapshot(const AgentClient& client) {
-  return unpack([&](api::ArchiveReader& reader) -> Result<void> {
-    const auto sink = [&](std::string_view bytes) { return reader.feed(bytes); };
+Result<Descriptor> exported_state(const Invocation& call) {
+  const auto download = [&](api::ArchiveReader& reader) -> Result<void> {
+    Progress progress(call.err, "Reading");
+    const auto sink = [&](std::string_view bytes) {
+      progress.add(bytes.size());
+      return reader.feed(bytes);
+    };
     CONCLAVE_TRY_ASSIGN(const api::ClientResponse response,
-                        client.transfer("GET", "/v1/snapshot", {.sink = sink}));
+                        call.client().transfer("GET", "/v1/snapshot", {.sink = sink}));
     if (response.status != 200) return std::unexpected(unexpected_response(response));
     return {};
-  });
+  };
+  const auto file = call.flags.value("snapshot");
+  CONCLAVE_TRY_ASSIGN(SavedState saved, file ? unpack_snapshot(*file) : unpack(download));
+  return std::move(saved.file);
 }
 
 Result<bool> is_consul_state(const Descriptor& file) {

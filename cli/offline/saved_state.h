@@ -11,7 +11,7 @@
 #include "api/formats/archive/meta.h"
 #include "base/core/result.h"
 #include "base/run/file.h"
-#include "cli/commands/client_flags.h"
+#include "cli/commands/command.h"
 #include "daemon/consul_snapshot/record_stream.h"
 
 namespace conclave::cli {
@@ -21,8 +21,8 @@ struct SavedState {
   Descriptor file;  ///< The unpacked state. The file has no name and ends with the descriptor.
 };
 Result<SavedState> unpack_snapshot(const std::string& path);
-/// The same for a snapshot that the cluster saves now.
-Result<SavedState> download_snapshot(const AgentClient& client);
+/// For an export: the state in the file that -snapshot names, or else the cluster's.
+Result<Descriptor> exported_state(const Invocation& call);
 
 Result<bool> is_consul_state(const Descriptor& file);
 

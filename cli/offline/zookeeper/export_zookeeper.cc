@@ -12,14 +12,11 @@
 #include <utility>
 #include <vector>
 
-#include "api/formats/archive/archive_reader.h"
 #include "api/zookeeper/options.h"
 #include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "cli/commands/command.h"
 #include "cli/commands/import/zookeeper/snapshot_format.h"
-#include "cli/commands/progress.h"
-#include "cli/offline/backup_state.h"
 #include "cli/offline/saved_state.h"
 #include "daemon/state/restore/restamping.h"
 #include "daemon/store/memory_rows.h"
@@ -38,32 +35,6 @@ namespace stored_zk = daemon::zookeeper;
 constexpr std::uint64_t exported_epoch_lead = 2;
 /// What a transaction of ZooKeeper has besides a node's path and data.
 constexpr std::uint64_t jute_margin_bytes = 1024;
-
-Result<Descriptor> download_state(const Invocation& call) {
-  std::string path = work_directory(call.terminal) + "/conclave-export-XXXXXX";
-  Descriptor file(::mkstemp(path.data()));
-  if (!file) return fail_errno("create", path, errno);
-  ::unlink(path.c_str());
-  Progress progress(call.err, "Reading");
-  api::ArchiveReader reader({}, [&](std::string_view bytes) {
-    progress.add(bytes.size());
-    return write_all(file.get(), bytes, path);
-  });
-  const auto sink = [&](std::string_view bytes) { return reader.feed(bytes); };
-  CONCLAVE_TRY_ASSIGN(const auto response,
-                      call.client().transfer("GET", "/v1/snapshot", {.sink = sink}));
-  if (response.status != 200) return std::unexpected(unexpected_response(response));
-  CONCLAVE_TRY(reader.finish());
-  if (::lseek(file.get(), 0, SEEK_SET) != 0) return fail_errno("seek", path, errno);
-  return file;
-}
-
-Result<Descriptor> exported_state(const Invocation& call) {
-  const auto file = call.flags.value("snapshot");
-  if (!file) return download_state(call);
-  CONCLAVE_TRY_ASSIGN(SavedState saved, unpack_snapshot(*file));
-  return std::move(saved.file);
-}
 
 Result<void> read_tree_rows(Descriptor state, daemon::MemoryRows& rows) {
   using daemon::Table;
