@@ -11,9 +11,11 @@
 #include <vector>
 
 #include "api/http/target.h"
+#include "api/http2/field_rules.h"
 #include "api/http2/fields.h"
 #include "base/core/assert.h"
 #include "base/run/clock.h"
+#include "base/run/log.h"
 #include "base/run/sharing/memory_budget.h"
 
 namespace conclave::api {
@@ -50,6 +52,7 @@ class Http2Server final : public Multiplexer {
  private:
   struct Stream {
     std::shared_ptr<Exchange> exchange;
+    FieldRules rules = {};
     bool has_responded = false;
     bool has_news = false;  ///< It is in news_.
   };
@@ -72,6 +75,7 @@ class Http2Server final : public Multiplexer {
     const auto found = streams_.find(id);
     return found == streams_.end() ? nullptr : &found->second;
   }
+  void reset_malformed(std::int32_t id, Stream& stream);
   void note_output(std::int32_t id);
   void submit_output(std::int32_t id, Stream& stream);
   void note_window(std::int32_t id, Exchange& exchange);
@@ -108,6 +112,7 @@ Http2Server::Http2Server(Loop& loop, const ExchangeHandler& handler, Peer peer)
   nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_close);
   nghttp2_option_set_stream_reset_rate_limit(option, http2_resets_burst, http2_resets_per_second);
   nghttp2_option_set_max_outbound_ack(option, acknowledgements_max);
+  nghttp2_option_set_no_http_messaging(option, 1);  // FieldRules has those checks.
   nghttp2_option_set_no_closed_streams(option, 1);
   nghttp2_option_set_no_auto_window_update(option, 1);
   CONCLAVE_ASSERT(nghttp2_session_server_new2(&session_, callbacks, this, option) == 0);
@@ -156,9 +161,16 @@ int Http2Server::on_header(nghttp2_session*, const nghttp2_frame* frame, const s
   Request& request = stream->exchange->request;
   const std::string_view is = text_of(name, name_size);
   const std::string_view said = text_of(value, value_size);
+  if (!stream->rules.add(is, said)) {
+    of(user).reset_malformed(frame->hd.stream_id, *stream);
+    return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+  }
   if (is == ":path") return parse_target(said, request) ? 0 : NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
   if (is == ":method") {
-    request.method = said == "POST" ? Method::post : said == "GET" ? Method::get : Method::other;
+    request.method = said == "POST"      ? Method::post
+                     : said == "GET"     ? Method::get
+                     : said == "OPTIONS" ? Method::options
+                                         : Method::other;
   } else if (is == ":authority") {
     request.headers.push_back({"host", std::string(said)});
   } else if (is != ":scheme" && is != "te" && is != "user-agent") {
@@ -171,6 +183,7 @@ int Http2Server::on_data(nghttp2_session* session, std::uint8_t, std::int32_t id
                          const std::uint8_t* bytes, std::size_t size, void* user) {
   of(user).withheld_bytes_ += size;
   Stream* const stream = of(user).find(id);
+  if (stream != nullptr) stream->rules.add_body(size);
   if (stream == nullptr || stream->exchange->is_output_ended() || stream->exchange->is_cancelled)
     return 0;
   Exchange& exchange = *stream->exchange;
@@ -189,15 +202,28 @@ int Http2Server::on_frame(nghttp2_session*, const nghttp2_frame* frame, void* us
   const bool is_headers = frame->hd.type == NGHTTP2_HEADERS;
   Stream* const stream =
       is_headers || frame->hd.type == NGHTTP2_DATA ? of(user).find(frame->hd.stream_id) : nullptr;
-  if (stream == nullptr) return 0;
-  if (is_headers && frame->headers.cat == NGHTTP2_HCAT_REQUEST)
-    of(user).begun_.push_back(frame->hd.stream_id);
+  if (stream == nullptr || stream->exchange->is_cancelled) return 0;
+  const bool is_head = is_headers && frame->headers.cat == NGHTTP2_HCAT_REQUEST;
+  const bool is_last = (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
+  const bool has_early_trailers = is_headers && !is_head && !is_last;
+  if (!stream->rules.is_complete() || !stream->rules.has_valid_length(is_last) ||
+      has_early_trailers) {
+    of(user).reset_malformed(frame->hd.stream_id, *stream);
+    return 0;
+  }
+  if (is_head) of(user).begun_.push_back(frame->hd.stream_id);
   Exchange& exchange = *stream->exchange;
-  exchange.is_input_ended = (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
+  exchange.is_input_ended = is_last;
   exchange.note_input();
   // Padding uses up the window without adding to the input.
   if (!is_headers) of(user).open_stream_window(frame->hd.stream_id, exchange);
   return 0;
+}
+
+void Http2Server::reset_malformed(std::int32_t id, Stream& stream) {
+  log_debug("http", "reset a malformed HTTP/2 request from {}", peer_.address);
+  stream.exchange->cancel();
+  nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_PROTOCOL_ERROR);
 }
 
 bool Http2Server::is_overfull() const {
@@ -280,7 +306,9 @@ bool Http2Server::receive(std::string_view bytes) {
   }
   // By now the body of a small request has arrived too, and one that was reset at once is gone.
   for (const std::int32_t id : begun_) {
-    if (const Stream* stream = find(id)) loop_.spawn("http2 stream", handler_(stream->exchange));
+    const Stream* const stream = find(id);
+    if (stream != nullptr && !stream->exchange->is_cancelled)
+      loop_.spawn("http2 stream", handler_(stream->exchange));
   }
   begun_.clear();
   open_connection_window();

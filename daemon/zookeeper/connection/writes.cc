@@ -66,6 +66,8 @@ void Connection::propose_batch() {
                 then([this, number = batch_.number](const Result<Outcome>& outcome) {
                   if (outcome || number != batch_.number) return;
                   if (!batch_cancellation_.check(host_.now())) return close();
+                  if (outcome.error().code == ErrorCode::too_large)
+                    return drop(Drop::limit, outcome.error().message);
                   needs_retry_ = true;
                   if (outcome.error().reason != Reason::no_space) return;
                   host_.read([this](const ReadRows& rows) {

@@ -147,6 +147,53 @@ TEST_F(Http2ServerTest, resets_only_the_stream_with_too_many_headers_or_a_bad_pa
   EXPECT_EQ(exchanges[0]->request.path, "/good");
 }
 
+TEST_F(Http2ServerTest, takes_the_authorities_and_values_that_grpc_servers_take) {
+  connect();
+  const std::string authority = "#initially=[http://10.0.0.1:2379;https://b:2379]";
+  receive(http2_frame(FrameType::headers, end_headers | end_stream, 1,
+                      header_field(":method", "POST") + header_field(":path", "/") +
+                          header_field(":authority", authority) + header_field("x", " a\t ")));
+  EXPECT_EQ(frames(), "");
+  EXPECT_EQ(exchanges.at(0)->request.header("host"), authority);
+  EXPECT_EQ(exchanges.at(0)->request.header("x"), " a\t ");
+}
+
+TEST_F(Http2ServerTest, resets_only_the_stream_of_a_malformed_request) {
+  connect();
+  const std::string post = header_field(":method", "POST");
+  const std::string head = post + header_field(":path", "/");
+  const std::string length = header_field("content-length", "0");
+  const std::string blocks[] = {post,
+                                post + header_field(":path", ""),
+                                head + header_field(":path", "/other"),
+                                head + header_field(":status", "200"),
+                                head + header_field(":authority", "a\r\nb"),
+                                head + header_field("x", "a\nb"),
+                                head + header_field("x", {"a\0b", 3}),
+                                head + header_field("X", "a"),
+                                head + header_field("a b", "a"),
+                                head + header_field("", "a"),
+                                head + header_field("x", "a") + header_field(":authority", "a"),
+                                head + header_field("transfer-encoding", "chunked"),
+                                head + header_field("content-length", "1"),
+                                head + header_field("content-length", "x"),
+                                head + length + length};
+  std::uint32_t stream = 1;
+  for (const std::string& block : blocks) {
+    EXPECT_TRUE(receive(http2_frame(FrameType::headers, end_headers | end_stream, stream, block)));
+    EXPECT_EQ(frames(), "reset " + std::to_string(stream) + " code 1;");
+    stream += 2;
+  }
+  EXPECT_TRUE(exchanges.empty());
+  for (const FrameType late : {FrameType::data, FrameType::headers}) {
+    receive(post_headers(stream, "/", length));
+    receive(http2_frame(late, end_headers, stream, header_field("x", "a")));
+    EXPECT_EQ(frames(), "reset " + std::to_string(stream) + " code 1;");
+    EXPECT_TRUE(exchanges.back()->is_cancelled);
+    stream += 2;
+  }
+}
+
 TEST_F(Http2ServerTest, a_reset_cancels_the_handler_and_drops_its_output) {
   connect();
   receive(post_headers(1, "/"));
