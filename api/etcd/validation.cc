@@ -63,7 +63,8 @@ struct Writes {
   bool collides_with(const Writes& other) const {
     return std::ranges::any_of(other.puts, [&](std::string_view key) { return puts_in({key}); }) ||
            std::ranges::any_of(other.deletes, [&](const Interval& one) { return puts_in(one); }) ||
-           std::ranges::any_of(deletes, [&](const Interval& one) { return other.puts_in(one); });
+           (!other.puts.empty() &&
+            std::ranges::any_of(deletes, [&](const Interval& one) { return other.puts_in(one); }));
   }
   void add(const Writes& other) {
     for (const std::string_view key : other.puts)

@@ -14,14 +14,12 @@
 #include "base/run/log.h"
 #include "base/run/sharing/client_account.h"
 #include "daemon/replica/client_share.h"
+#include "daemon/replica/command_size.h"
 #include "daemon/state/cost/command_cost.h"
 #include "daemon/state/state_machine.h"
 
 namespace conclave::daemon {
 namespace {
-
-/// Encoding overhead of a log entry that holds one maximum-size command.
-constexpr std::size_t entry_overhead_bytes = 64;
 
 /// The leader appends no entry while this much work waits in its log. So the backlog stays in the
 /// fair queue, where a light client can overtake it.
@@ -80,11 +78,9 @@ Task<Result<Outcome>> Proposer::propose(Command command, bool as_leader, WriteOr
 }
 
 Task<Result<Outcome>> Proposer::decide(Proposal proposal, bool as_leader) {
-  if (proposal.encoded.size() > command_bytes_max - entry_overhead_bytes) {
-    co_return fail(ErrorCode::too_large,
-                   fmt::format("a command of {} bytes exceeds the limit of {}",
-                               proposal.encoded.size(), command_bytes_max));
-  }
+  // Also on a follower, because a leader of an earlier release does not check what is forwarded.
+  CONCLAVE_CO_TRY(
+      check_command_size(proposal.command.body, proposal.encoded.size(), context_.feature_level));
   const Executor executor = co_await boost::asio::this_coro::executor;
   auto initiate = [this, executor, as_leader](auto resume, Proposal&& begun) {
     begun.caller.emplace(executor, std::move(resume));

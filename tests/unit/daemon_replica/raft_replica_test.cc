@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "base/run/loop_thread.h"
+#include "daemon/replica/command_size.h"
 #include "daemon/state/state_machine.h"
 #include "tests/unit/daemon_replica/fixture.h"
 
@@ -210,6 +211,18 @@ TEST_F(ReplicaTest, a_command_over_the_limit_is_refused) {
   run();
   ASSERT_TRUE(*answer);
   EXPECT_EQ((*answer)->error().code, ErrorCode::too_large);
+}
+
+TEST_F(ReplicaTest, only_etcd_and_zookeeper_have_large_commands_and_only_from_their_level_on) {
+  const CommandBody bodies[] = {EtcdCommand{}, ZkCommand{}};
+  for (const CommandBody& body : bodies) {
+    EXPECT_TRUE(check_command_size(body, 3 << 20, large_commands_level - 1));
+    EXPECT_EQ(check_command_size(body, 5 << 20, large_commands_level - 1).error().reason,
+              Reason::feature_level_too_low);
+    EXPECT_TRUE(check_command_size(body, 11 << 20, large_commands_level));
+    EXPECT_FALSE(check_command_size(body, large_command_bytes_max, large_commands_level));
+  }
+  EXPECT_FALSE(check_command_size(KvOp{}, 5 << 20, large_commands_level));
 }
 
 TEST_F(ReplicaTest, a_slow_disk_is_not_a_missing_leader) {
