@@ -14,6 +14,9 @@ namespace {
 
 constexpr std::string_view grpc_type = "application/grpc";
 constexpr std::string_view gateway_type = "application/json";
+constexpr std::string_view result_beginning = R"({"result":)";
+constexpr std::string_view result_end = "}\n";
+constexpr std::size_t object_limit_min = 8 << 20;
 
 std::string escape_grpc_message(std::string_view text) {
   std::string escaped;
@@ -71,7 +74,8 @@ std::string gateway_error(const GrpcStatus& status) {
 bool GrpcCall::has_request() const {
   const std::string_view rest = std::string_view(exchange_->request.body).substr(taken_);
   if (exchange_->is_input_ended) return !rest.empty();
-  if (encoding_ == Encoding::json) return rest.size() >= gateway_body_bytes_max;
+  if (encoding_ == Encoding::json)
+    return scanner_.length(rest) || rest.size() >= object_bytes_max();
   if (rest.size() < grpc_prefix_bytes) return false;
   const std::size_t length = load_u32_be(rest.data() + 1);
   return length > message_bytes_max_ || rest.size() >= grpc_prefix_bytes + length;
@@ -81,10 +85,14 @@ std::size_t GrpcCall::bytes_to_reserve() const {
   if (exchange_->is_input_ended || exchange_->has_reservation() || has_request()) return 0;
   const std::string_view rest = std::string_view(exchange_->request.body).substr(taken_);
   if (encoding_ == Encoding::json)
-    return rest.size() < Exchange::input_window_bytes ? 0 : gateway_body_bytes_max;
+    return rest.size() < Exchange::input_window_bytes ? 0 : object_bytes_max();
   if (rest.size() < grpc_prefix_bytes) return 0;
   const std::size_t bytes = grpc_prefix_bytes + load_u32_be(rest.data() + 1);
   return bytes > Exchange::input_window_bytes ? bytes : 0;
+}
+
+std::size_t GrpcCall::object_bytes_max() const {
+  return std::max(object_limit_min, 2 * message_bytes_max_);
 }
 
 void GrpcCall::release_input() {
@@ -98,19 +106,24 @@ void GrpcCall::release_input() {
   exchange_->note_taken(taken_, request_bytes_);
 }
 
-GrpcResult<std::optional<std::string_view>> GrpcCall::take_bytes() {
-  const std::string& input = exchange_->request.body;
-  std::string_view rest = std::string_view(input).substr(taken_);
-  if (encoding_ == Encoding::json) {
-    if (!exchange_->is_input_ended && has_request()) return fail_too_large(rest.size());
-    if (!exchange_->is_input_ended) return std::nullopt;
-    rest.remove_prefix(std::min(rest.find_first_not_of(" \t\r\n"), rest.size()));
-    const std::size_t length = proto_json::object_length(rest);
-    taken_ = input.size() - rest.size() + length;
-    const bool is_first = !std::exchange(has_taken_, true);
-    if (length == 0) return is_first ? std::optional<std::string_view>("{}") : std::nullopt;
-    return rest.substr(0, length);
+GrpcResult<std::optional<std::string_view>> GrpcCall::take_object() {
+  const std::string_view rest = std::string_view(exchange_->request.body).substr(taken_);
+  const std::optional<std::size_t> length = scanner_.length(rest);
+  if (!length && !exchange_->is_input_ended) {
+    if (rest.size() < object_bytes_max()) return std::nullopt;
+    return fail_too_large(rest.size());
   }
+  const std::string_view object = rest.substr(0, length.value_or(rest.size()));
+  taken_ += object.size();
+  scanner_ = {};
+  const bool is_first = !std::exchange(has_taken_, true);
+  if (object.find_first_not_of(" \t\r\n") != object.npos) return object;
+  return is_first ? std::optional<std::string_view>("{}") : std::nullopt;
+}
+
+GrpcResult<std::optional<std::string_view>> GrpcCall::take_bytes() {
+  if (encoding_ == Encoding::json) return take_object();
+  const std::string_view rest = std::string_view(exchange_->request.body).substr(taken_);
   const std::size_t length = rest.size() < grpc_prefix_bytes ? 0 : load_u32_be(rest.data() + 1);
   if (length > message_bytes_max_) return fail_too_large(length);
   if (rest.size() < grpc_prefix_bytes + length) {
@@ -162,7 +175,11 @@ void GrpcCall::begin_message(std::size_t bytes) {
   if (traffic_.sent != nullptr) traffic_.sent->add(bytes);
   if (exchange_->status() == 0)
     exchange_->begin(200, encoding_ == Encoding::json ? gateway_type : grpc_type);
-  if (encoding_ == Encoding::json) return exchange_->write(streams_ ? R"({"result":)" : "");
+  if (encoding_ == Encoding::json) {
+    exchange_->begin_message(streams_ ? result_beginning.size() + bytes + result_end.size()
+                                      : bytes);
+    return exchange_->write(streams_ ? result_beginning : "");
+  }
   std::string prefix(1, '\0');
   append_u32_be(prefix, static_cast<std::uint32_t>(bytes));
   exchange_->write(prefix);
@@ -170,7 +187,7 @@ void GrpcCall::begin_message(std::size_t bytes) {
 
 void GrpcCall::end_message() {
   is_in_message_ = false;
-  if (encoding_ == Encoding::json && streams_) exchange_->write("}\n");
+  if (encoding_ == Encoding::json && streams_) exchange_->write(result_end);
 }
 
 void GrpcCall::finish(const GrpcStatus& status) {

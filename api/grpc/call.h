@@ -23,8 +23,6 @@ enum class Encoding : std::uint8_t { protobuf, json };
 
 /// A byte that says whether the message is compressed, and four for its length.
 inline constexpr std::size_t grpc_prefix_bytes = 5;
-/// Over HTTP/2, the body of a request to the gateway must be smaller.
-inline constexpr std::size_t gateway_body_bytes_max = 8 << 20;
 
 bool is_grpc(const Request& request);
 /// Parses the header grpc-timeout, such as "100m". Nanos::max() if it is absent or malformed.
@@ -57,8 +55,7 @@ class GrpcCall {
   Exchange& exchange() const { return *exchange_; }
   Encoding encoding() const { return encoding_; }
 
-  /// The next request, or nullopt if it has not arrived. The gateway's requests arrive together,
-  /// with the end of the body.
+  /// The next request, or nullopt if it has not arrived.
   template <class T>
   GrpcResult<std::optional<T>> take() {
     const auto bytes = take_bytes();
@@ -100,6 +97,9 @@ class GrpcCall {
  private:
   /// The view lives until the next call, or the next suspension.
   GrpcResult<std::optional<std::string_view>> take_bytes();
+  GrpcResult<std::optional<std::string_view>> take_object();
+  /// Of a request to the gateway as text. It leaves room for base64.
+  std::size_t object_bytes_max() const;
   void release_input();
   GrpcResult<std::optional<std::string_view>> inflate(std::string_view compressed);
   std::unexpected<GrpcStatus> fail_to_decode(const Error& error) const;
@@ -113,6 +113,7 @@ class GrpcCall {
   std::size_t taken_ = 0;  ///< Bytes at the beginning of the input.
   std::size_t request_bytes_ = 0;
   std::string inflated_;
+  mutable proto_json::ObjectScanner scanner_;  ///< Of the input after taken_.
   bool has_taken_ = false;
   bool is_in_message_ = false;
 };

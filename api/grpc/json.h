@@ -2,13 +2,14 @@
 
 /// Messages (api/model/grpc.h) in protobuf's JSON mapping, with the field names of the wire. Zeros
 /// are left out, 64-bit numbers are strings, bytes are base64, and enums are names. Input may also
-/// have lowerCamelCase names, plain numbers, null, and base64 for URLs.
+/// have lowerCamelCase names, null, whole numbers in any notation, and base64 that is wrapped or
+/// for URLs. Unknown fields and unknown names of enums are skipped. Of repeated fields, the last
+/// counts.
 
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
-#include <iterator>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -30,8 +31,20 @@ bool is_same_name(std::string_view given, std::string_view name);
 std::optional<std::string> decode_any_base64(std::string text);
 bool read_number(const JsonValue& json, std::int64_t& number);
 bool read_number(const JsonValue& json, std::uint64_t& number);
-/// The length of the object that `text` begins with; all of `text` if it is no complete object.
-std::size_t object_length(std::string_view text);
+
+/// Finds the end of the first object in a text that grows, and reads each byte only once.
+class ObjectScanner {
+ public:
+  /// The length of the object with the white space before it, or nullopt if it is not complete. If
+  /// `text` begins with anything else, its whole length. `text` continues that of the last call.
+  std::optional<std::size_t> length(std::string_view text);
+
+ private:
+  std::size_t at_ = 0;
+  std::size_t depth_ = 0;
+  bool is_in_string_ = false;
+  bool is_complete_ = false;
+};
 
 template <Described T>
 void append_members(std::string& out, const T& message, bool& has_members);
@@ -86,6 +99,15 @@ void append_members(std::string& out, const T& message, bool& has_members) {
 }
 
 template <class M>
+bool is_unknown_name(const JsonValue& json) {
+  if constexpr (std::is_enum_v<M>) {
+    return json.if_string() != nullptr && std::ranges::count(names_of(M{}), *json.if_string()) == 0;
+  } else {
+    return false;
+  }
+}
+
+template <class M>
 bool read_scalar(const JsonValue& json, M& member) {
   const std::string* const text = json.if_string();
   if constexpr (std::same_as<M, bool>) {
@@ -94,7 +116,8 @@ bool read_scalar(const JsonValue& json, M& member) {
   } else if constexpr (std::is_enum_v<M>) {
     const auto names = names_of(member);
     std::int64_t number = text == nullptr ? 0 : std::ranges::find(names, *text) - names.begin();
-    if (text == nullptr ? !json.to_i64(number) : number == std::ssize(names)) return false;
+    if (is_unknown_name<M>(json)) return true;
+    if (text == nullptr && !read_number(json, number)) return false;
     member = static_cast<M>(number);
     return std::in_range<std::int32_t>(number) || std::in_range<std::uint32_t>(number);
   } else if constexpr (std::integral<M>) {
@@ -123,6 +146,7 @@ Result<void> read_value(const JsonValue& json, M& member, std::string_view name,
     if (json.if_array() == nullptr) return invalid();
     for (const JsonValue& element : *json.if_array()) {
       if (elements_left-- == 0) return refuse("the request has too many parts");
+      if (is_unknown_name<typename M::value_type>(element)) continue;
       CONCLAVE_TRY(read_value(element, member.emplace_back(), name, elements_left));
     }
     return {};

@@ -86,6 +86,11 @@ Task<void> Connection::run(std::shared_ptr<Connection> self, std::unique_ptr<Res
       held.memory = HeldMemory(self->share_, MemoryUse::input, parser->request().body.size());
     if (reading == Reading::more && !co_await self->read_on(parser.get(), &reading, &held)) break;
     self->server_->metrics.requests.add();
+    if (reading == Reading::duplex) {
+      held = {};
+      co_await self->serve_duplex(std::move(parser));
+      break;
+    }
     self->head_only_ = parser->request().method == Method::head;
     if (reading == Reading::refused) {
       self->server_->metrics.requests_malformed.add();
@@ -154,13 +159,17 @@ Task<bool> Connection::read_on(RequestParser* parser, Reading* reading, HeldBody
   co_return true;
 }
 
+void Connection::describe_client(Request& request) {
+  request.client_address = client_.address();
+  request.client_certificate = transport_.client_certificate();
+  request.connection = share_;
+  request.cancellation = CancelToken(phase_since_);
+}
+
 Task<Response> Connection::hand_over(RequestParser& parser) {
   keep_alive_ = parser.keep_alive();
   http11_ = parser.http11();
-  parser.request().client_address = client_.address();
-  parser.request().client_certificate = transport_.client_certificate();
-  parser.request().connection = share_;
-  parser.request().cancellation = CancelToken(phase_since_);
+  describe_client(parser.request());
   transport_.cancel_at_end(parser.request().cancellation);
   enter(Phase::handling, phase_since_);
   return server_->handler.handle(std::move(parser.request()));
@@ -201,7 +210,7 @@ Connection::Reading Connection::advance(RequestParser& parser, std::string_view 
   } else if (used < bytes.size()) {
     input_.assign(bytes.substr(used));
   }
-  return reading;
+  return is_duplex(parser, reading) ? Reading::duplex : reading;
 }
 
 Connection::Reading Connection::judge_head(RequestParser& parser) {

@@ -77,7 +77,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, public
     lingering
   };
   enum class Next : std::uint8_t { read, write, parked, linger, close };
-  enum class Reading : std::uint8_t { more, complete, refused };
+  enum class Reading : std::uint8_t { more, complete, refused, duplex };
   /// The part of a response that the kernel did not accept at once.
   struct Unsent {
     std::string head;
@@ -105,6 +105,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, public
   Task<bool> greet();
   /// Goes on with a request that did not come at once; false: the client left.
   Task<bool> read_on(RequestParser* parser, Reading* reading, HeldBody* held);
+  void describe_client(Request& request);
   Task<Response> hand_over(RequestParser& parser);
   Reading advance(RequestParser& parser, std::string_view fresh);
   Reading judge_head(RequestParser& parser);
@@ -120,7 +121,10 @@ class Connection final : public std::enable_shared_from_this<Connection>, public
   void client_readable(std::uint32_t watch);
   void stop_watching();
 
-  // HTTP/2 (connection_multiplexed.cc).
+  // HTTP/2 and the exchanges of duplex.h (connection_multiplexed.cc).
+  bool is_duplex(RequestParser& parser, Reading reading) const;
+  /// Serves until the connection closes.
+  Task<void> serve_duplex(std::unique_ptr<RequestParser> parser);
   /// Reads the first bytes into input_. If they are those of HTTP/2, serves until the connection
   /// closes.
   Task<void> multiplex_if_asked();

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "api/http/duplex.h"
 #include "api/http/server_state.h"
 #include "base/run/sharing/scheduler.h"
 #include "base/run/sleep.h"
@@ -77,6 +78,49 @@ Task<void> Connection::multiplex_if_asked() {
   if (const std::string_view last = multiplexer_->output(); !last.empty())
     transport_.write(last, {});
   close();
+}
+
+bool Connection::is_duplex(RequestParser& parser, Reading reading) const {
+  const Request& head = parser.request();
+  const bool may_be = reading == Reading::more
+                          ? parser.is_chunked() && head.method == Method::post
+                          : reading == Reading::complete && is_websocket_upgrade(head);
+  if (!may_be || !parser.http11()) return false;
+  const auto* const handler = dynamic_cast<const DuplexHandler*>(&server_->handler);
+  return handler != nullptr && handler->duplex_handler(head) != nullptr;
+}
+
+Task<void> Connection::serve_duplex(std::unique_ptr<RequestParser> parser) {
+  if ((kept_ && !co_await write_kept()) || closed_) co_return;
+  enter(Phase::multiplexed, server_->clock.boot_now());
+  Loop& loop = server_->loop;
+  describe_client(parser->request());
+  const ExchangeHandler& handler =
+      *dynamic_cast<const DuplexHandler&>(server_->handler).duplex_handler(parser->request());
+  const auto exchange = make_duplex_exchange(loop, std::move(parser->request()));
+  const auto want_write = [this] { flush_soon(); };
+  std::unique_ptr<DuplexTransport> made;
+  if (is_websocket_upgrade(exchange->request)) {
+    parser.reset();
+    made = make_websocket(loop, exchange, handler, want_write);
+  } else {
+    made = make_open_body(exchange, std::move(parser), server_->date(), want_write);
+    loop.spawn("exchange", handler(exchange));
+  }
+  DuplexTransport& duplex = *made;
+  multiplexer_ = std::move(made);
+  if (server_->stopping) duplex.stop();
+  for (bool goes_on = duplex.receive(std::exchange(input_, {})); goes_on && !closed_;) {
+    if (!duplex.has_room()) {
+      co_await duplex.wait_for_room();
+      continue;
+    }
+    const auto [error] = co_await transport_.wait_to_read(as_result);
+    if (error || closed_) break;
+    charge_frames(Scheduler::of(loop.executor()), *share_);
+    const std::string_view bytes = receive();
+    goes_on = !closed_ && duplex.receive(bytes);
+  }
 }
 
 void Connection::flush_soon() {

@@ -3,6 +3,7 @@
 
 #include "api/http/body_stream.h"
 #include "api/http/connection.h"
+#include "api/http/exchange.h"
 #include "api/http/server_state.h"
 #include "base/net/address.h"
 #include "base/run/log.h"
@@ -202,6 +203,7 @@ Task<Connection::Next> Connection::write_stream() {
   streaming_ = stream.get();
   if (!stream->length()) move_to_blocking_pool();
   const bool sends_at_once = dynamic_cast<const LiveStream*>(stream.get()) != nullptr;
+  const auto* const messages = dynamic_cast<const MessageStream*>(stream.get());
   // Reading and encoding a large body is the client's work. Events and locks take no turn here.
   Scheduler* const scheduler =
       sends_at_once || watches_client ? nullptr : &Scheduler::of(server_->loop.executor());
@@ -231,8 +233,11 @@ Task<Connection::Next> Connection::write_stream() {
     }
     more = !piece.empty();
     if (framing.chunked && !head_only_) {
-      unsent.head += more ? fmt::format("{:x}\r\n", piece.size()) : "0\r\n\r\n";
-      if (more) piece += "\r\n";
+      const bool is_of_message = more && messages != nullptr;
+      const std::size_t chunk = is_of_message ? messages->last_piece().message_bytes : piece.size();
+      if (chunk != 0) unsent.head += fmt::format("{:x}\r\n", chunk);
+      if (!more) unsent.head += "0\r\n\r\n";
+      if (is_of_message ? messages->last_piece().ends_message : more) piece += "\r\n";
     }
     unsent.body = std::move(piece);
     enter(Phase::writing, server_->clock.boot_now());

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "api/http/body_stream.h"
 #include "base/run/sharing/memory_budget.h"
 
 namespace conclave::api {
@@ -15,7 +14,7 @@ bool has_room_to_send(const ExchangeGroup& group) {
   return std::cmp_less(group.load.flowing, ClientConnection::unsent_bytes_max);
 }
 
-class ExchangeBody final : public LiveStream {
+class ExchangeBody final : public MessageStream {
  public:
   ExchangeBody(Loop& loop, std::shared_ptr<Exchange> exchange)
       : exchange_(std::move(exchange)), alarm_(loop.executor()) {
@@ -29,10 +28,10 @@ class ExchangeBody final : public LiveStream {
       co_await alarm_.wait(std::chrono::minutes(10), as_result);
     }
     if (exchange_->is_aborted()) co_return fail(ErrorCode::failed, "the response broke off");
-    std::string piece(exchange_->unsent());
-    exchange_->consume(piece.size());
-    co_return piece;
+    last_ = exchange_->take_piece();
+    co_return std::exchange(last_.bytes, {});
   }
+  const Exchange::Piece& last_piece() const override { return last_; }
   void client_gone() override {
     exchange_->cancel();
     alarm_.ring_soon();
@@ -41,6 +40,7 @@ class ExchangeBody final : public LiveStream {
  private:
   const std::shared_ptr<Exchange> exchange_;
   Alarm alarm_;
+  Exchange::Piece last_;
 };
 
 /// Parked, because only then does the connection notice a client that leaves.
@@ -77,7 +77,8 @@ class ParkedExchange final : public Parked {
     Response response;
     response.status = exchange->status();
     response.content_type = exchange->content_type();
-    if (exchange->is_output_ended() && !exchange->is_aborted()) {
+    if (exchange->is_output_ended() && !exchange->is_aborted() &&
+        !exchange->has_several_messages()) {
       response.body = std::string(exchange->unsent());
     } else {
       response.body = std::make_unique<ExchangeBody>(loop_, exchange);
@@ -147,7 +148,22 @@ void Exchange::respond(int status, std::string_view content_type, std::string_vi
   end();
 }
 
+Exchange::Piece Exchange::take_piece() {
+  const std::size_t size = unsent().size();
+  const Message message = messages_.empty() ? Message{size, size} : messages_.front();
+  Piece piece{.bytes = std::string(unsent().substr(0, message.unsent_bytes)),
+              .message_bytes = message.unsent_bytes == message.bytes ? message.bytes : 0,
+              .ends_message = message.unsent_bytes <= size};
+  consume(piece.bytes.size());
+  return piece;
+}
+
 void Exchange::consume(std::size_t bytes) {
+  for (std::size_t left = bytes; left > 0 && !messages_.empty();) {
+    const std::size_t part = std::min(left, messages_.front().unsent_bytes);
+    left -= part;
+    if ((messages_.front().unsent_bytes -= part) == 0) messages_.pop_front();
+  }
   const bool was_congested = is_congested();
   sent_ += bytes;
   if (sent_ == output_.size()) {

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/http/body_stream.h"
 #include "api/http/exchange_group.h"
 #include "api/http/message.h"
 #include "base/run/alarm.h"
@@ -51,6 +53,9 @@ class Exchange {
   // For the handler.
   /// `content_type` is static.
   void begin(int status, std::string_view content_type);
+  /// The next `bytes` that are written are one message, which HTTP/1.1 sends as one chunk. A
+  /// response announces all its messages, or only the first ones.
+  void begin_message(std::size_t bytes) { messages_.push_back({bytes, bytes}); }
   void write(std::string_view bytes);
   /// Trailers are sent only over HTTP/2.
   void end(std::vector<Header> trailers = {});
@@ -85,6 +90,17 @@ class Exchange {
   }
 
   // For the transport.
+  struct Piece {
+    std::string bytes;
+    std::size_t message_bytes = 0;  ///< Of the message that it begins; 0 = it continues one.
+    bool ends_message = true;
+  };
+  Executor executor() const { return loop_; }
+  /// Consumes what is there of the first message. Output that was not announced is one message.
+  Piece take_piece();
+  bool has_several_messages() const {
+    return !messages_.empty() && messages_.front().unsent_bytes < unsent().size();
+  }
   void note_input();
   /// How many more bytes the client may send.
   std::size_t input_room() const;
@@ -102,6 +118,10 @@ class Exchange {
   void cancel();
 
  private:
+  struct Message {
+    std::size_t bytes;
+    std::size_t unsent_bytes;
+  };
   using LinePlace = std::optional<ExchangeGroup::Line::iterator>;
 
   std::size_t reserved_bytes() const { return input_place_ ? 0 : reservation_bytes_; }
@@ -130,11 +150,19 @@ class Exchange {
   std::string_view content_type_;
   std::string output_;
   std::size_t sent_ = 0;
+  std::list<Message> messages_;
   std::vector<Header> trailers_;
   bool is_output_ended_ = false;
   bool is_aborted_ = false;
   bool is_stalled_ = false;
   bool is_lasting_ = false;
+};
+
+/// The body of an exchange over HTTP/1.1, in which a chunk may have several pieces.
+class MessageStream : public LiveStream {
+ public:
+  /// The sizes of the piece that next() has returned last. Its bytes are empty.
+  virtual const Exchange::Piece& last_piece() const = 0;
 };
 
 using ExchangeHandler = std::function<Task<void>(std::shared_ptr<Exchange>)>;

@@ -61,6 +61,10 @@ constexpr std::string_view kept_headers[] = {"accept",
                                              "origin",
                                              "sec-fetch-mode",
                                              "sec-fetch-site",
+                                             "sec-websocket-key",
+                                             "sec-websocket-protocol",
+                                             "sec-websocket-version",
+                                             "upgrade",
                                              "x-forwarded-for",
                                              "x-forwarded-prefix",
                                              "grpc-timeout",
@@ -88,7 +92,8 @@ RequestParser::State RequestParser::feed(std::string_view bytes, std::size_t& co
   while (!Base::is_done()) {
     const bool in_head = !Base::is_header_done();
     if (in_head && consumed == bytes.size()) return State::head;
-    if (!in_head && Base::chunked() && bytes.size() - consumed < chunked_rest_bytes_min) {
+    const std::size_t needed = chunk_rest_bytes_ > 0 ? 1 : chunked_rest_bytes_min;
+    if (!in_head && Base::chunked() && bytes.size() - consumed < needed) {
       return State::body;
     }
     ErrorCode error;
@@ -201,9 +206,12 @@ std::size_t RequestParser::on_body_impl(View bytes, ErrorCode&) {
   return bytes.size();
 }
 
-void RequestParser::on_chunk_header_impl(std::uint64_t, View, ErrorCode&) {}
+void RequestParser::on_chunk_header_impl(std::uint64_t size, View, ErrorCode&) {
+  chunk_rest_bytes_ = size;
+}
 
 std::size_t RequestParser::on_chunk_body_impl(std::uint64_t, View bytes, ErrorCode&) {
+  chunk_rest_bytes_ -= bytes.size();
   take_body(bytes);
   return bytes.size();
 }

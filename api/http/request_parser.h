@@ -45,6 +45,7 @@ class RequestParser final : private boost::beast::http::basic_parser<true> {
   std::optional<std::uint64_t> declared_length() const;
   /// Once the head is there.
   bool has_body() const { return Base::chunked() || declared_length().value_or(0) > 0; }
+  bool is_chunked() const { return head_reported_ && Base::chunked(); }
   bool expects_continue() const { return expects_continue_; }
   bool keep_alive() const { return Base::keep_alive(); }
   bool http11() const { return http11_; }
@@ -76,6 +77,7 @@ class RequestParser final : private boost::beast::http::basic_parser<true> {
   const std::uint32_t header_bytes_max_;
   std::uint32_t header_bytes_ = 0;
   std::uint32_t fields_ = 0;
+  std::uint64_t chunk_rest_bytes_ = 0;
   bool http11_ = true;
   bool expects_continue_ = false;
   bool head_reported_ = false;

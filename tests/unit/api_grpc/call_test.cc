@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "api/codec/gzip.h"
@@ -84,7 +85,7 @@ TEST(GrpcCall, gives_each_kind_of_bad_request_its_code) {
   }
 }
 
-TEST(GrpcCall, takes_the_objects_of_a_gateway_body_when_it_has_ended) {
+TEST(GrpcCall, takes_the_objects_of_a_complete_gateway_body) {
   const std::pair<std::string, std::string> cases[] = {
       {"", ",-"},
       {" {\"key\":\"YQ==\"}\n{\"key\":\"Yg==\"}\n", "a,b"},
@@ -92,12 +93,44 @@ TEST(GrpcCall, takes_the_objects_of_a_gateway_body_when_it_has_ended) {
       {R"({"key":")" + std::string(132, 'A') + R"("})", "ResourceExhausted,-"}};
   for (const auto& [body, results] : cases) {
     Called one(Encoding::json);
-    one.exchange->request.body = body;
     EXPECT_EQ(one.next(), "-");
+    one.exchange->request.body = body;
     one.exchange->is_input_ended = true;
     const std::string first = one.next();
     EXPECT_EQ(first + "," + one.next(), results);
   }
+}
+
+TEST(GrpcCall, takes_each_object_of_an_open_body_when_its_last_byte_has_arrived) {
+  Called one(Encoding::json);
+  for (const std::string_view object :
+       {R"({"x":{"\"}":"\\"},"key":"YQ=="})", "\n {\"key\":\"YQ==\"}"}) {
+    for (const char byte : object) {
+      EXPECT_FALSE(one.call.has_request());
+      EXPECT_EQ(one.next(), "-");
+      one.exchange->request.body += byte;
+    }
+    EXPECT_TRUE(one.call.has_request());
+    EXPECT_EQ(one.next(), "a");
+  }
+  one.exchange->request.body += "{" + std::string(8 << 20, ' ');
+  EXPECT_EQ(one.next(), "ResourceExhausted");
+}
+
+TEST(GrpcCall, announces_each_gateway_message_with_its_whole_size) {
+  Called one(Encoding::json, true);
+  one.call.send(etcd::EmptyMessage{});
+  one.call.begin_message(2);
+  EXPECT_EQ(one.exchange->take_piece().bytes, "{\"result\":{}}\n");
+  const Exchange::Piece beginning = one.exchange->take_piece();
+  EXPECT_EQ(beginning.message_bytes, 14U);
+  EXPECT_FALSE(beginning.ends_message);
+  one.exchange->write("{}");
+  one.call.end_message();
+  const Exchange::Piece end = one.exchange->take_piece();
+  EXPECT_EQ(end.bytes, "{}}\n");
+  EXPECT_EQ(end.message_bytes, 0U);
+  EXPECT_TRUE(end.ends_message);
 }
 
 TEST(GrpcCall, frames_responses_and_escapes_the_status) {

@@ -87,17 +87,27 @@ TEST(ProtoJson, writes_as_the_gateway_of_etcd_does) {
 TEST(ProtoJson, reads_every_spelling_of_the_mapping) {
   const RangeRequest expected{
       .range_end = "\xfb\xff", .limit = -5, .sort_order = SortOrder::descend};
-  for (const char* json : {R"({"range_end":"+/8=","limit":"-5","sort_order":"DESCEND"})",
-                           R"({"rangeEnd":"-_8","limit":-5,"sortOrder":2,"key":null,"x":[{}]})"}) {
+  for (const char* json :
+       {R"({"range_end":"+/8=","limit":"-5","sort_order":"DESCEND"})",
+        R"({"rangeEnd":"-_8","limit":-5,"sortOrder":2,"key":null,"x":[{}]})",
+        R"({"range_end":"+/\r\n8=\n","limit":-5.0,"sort_order":2.0,"sort_target":"NEW"})",
+        R"({"range_end":"+/8","limit":1,"limit":"-0.5e1","sort_order":2})"}) {
     EXPECT_EQ(decode_proto_json<RangeRequest>(json).value(), expected) << json;
   }
+}
+
+TEST(ProtoJson, skips_unknown_names_in_a_list_of_enums) {
+  EXPECT_EQ(decode_proto_json<WatchCreateRequest>(R"({"filters":["NEW","NODELETE"]})")->filters,
+            std::vector{WatchFilter::no_delete});
 }
 
 TEST(ProtoJson, refuses_values_of_another_type) {
   for (const char* json :
        {"", "[]", "{", R"({"key":1})", R"({"key":"!"})", R"({"key":"a"})", R"({"limit":"x"})",
         R"({"limit":1.5})", R"({"limit":"9223372036854775808"})", R"({"keys_only":"true"})",
-        R"({"sort_order":"SIDEWAYS"})", R"({"sort_order":4294967297})"}) {
+        R"({"limit":"1.5"})", R"({"limit":""})", R"({"limit":"1e"})", R"({"limit":1e300})",
+        R"({"limit":9007199254740993.0})", R"({"sort_order":true})",
+        R"({"sort_order":4294967297})"}) {
     EXPECT_FALSE(decode_proto_json<RangeRequest>(json).has_value()) << json;
   }
   for (const char* json : {R"({"success":{}})", R"({"success":[1]})", R"({"compare":[null]})"})
@@ -106,9 +116,9 @@ TEST(ProtoJson, refuses_values_of_another_type) {
 
 TEST(ProtoJson, finds_the_end_of_an_object_in_a_stream) {
   const std::pair<std::string_view, std::size_t> cases[] = {
-      {"{}{}", 2}, {R"({"a":{}} {})", 8}, {R"({"}\"":1}x)", 9}, {"{{}", 3}, {"1 {}", 4}, {"", 0}};
+      {"{}{}", 2}, {R"({"a":{}} {})", 8}, {R"({"}\"":1}x)", 9}, {"{{}", 0}, {"1 {}", 4}, {" ", 0}};
   for (const auto& [text, length] : cases)
-    EXPECT_EQ(proto_json::object_length(text), length) << text;
+    EXPECT_EQ(proto_json::ObjectScanner().length(text).value_or(0), length) << text;
 }
 
 void expect_decodable(const TxnRequest& txn, bool is_expected) {
