@@ -10,11 +10,16 @@
 
 namespace conclave::api::etcd {
 
+/// The highest value of Options::request_bytes_max, and that of txn_operations_max.
+inline constexpr std::int64_t request_bytes_ceiling = 10 << 20;
+inline constexpr std::int64_t txn_operations_ceiling = 16'384;
+
 struct Options {
   std::string client_url;  ///< What other servers tell clients. "" = this server has no etcd port.
   std::int64_t request_bytes_max = 1536 << 10;
   std::int64_t txn_operations_max = 128;
   std::int64_t connections_per_client_max = 4096;
+  Nanos token_ttl{std::chrono::hours(24)};  ///< Since a token's last use. Zero = no expiry.
   Nanos progress_interval{std::chrono::minutes(10)};
 
   // Automatic compaction (daemon/etcd/service/compaction_policy.h). Zero turns a rule off.
@@ -25,6 +30,7 @@ struct Options {
   /// What `etcdctl snapshot save` gets: "conclave", a backup of everything, or "etcd".
   std::string snapshot_format = "conclave";
 
+  bool has_probe_port = false;
   /// Client certificates identify clients: the port has a CA of its own.
   bool trusts_certificates = false;
   /// The HTTP API is restricted in a way that this port is not. Then it has no methods that act on

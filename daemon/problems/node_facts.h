@@ -18,12 +18,13 @@ struct CertificateLife {
   std::int64_t left_s = 0;  ///< Negative once it has expired.
   std::int64_t lifetime_s = 0;
   bool is_issued = false;  ///< The cluster has issued it, and renews it halfway through its life.
+  std::string file = {};
 
   static constexpr auto fields() {
     using C = CertificateLife;
     return api::FieldTable{api::field(0, "Left", &C::left_s),
                            api::field(0, "Lifetime", &C::lifetime_s),
-                           api::field(0, "Issued", &C::is_issued)};
+                           api::field(0, "Issued", &C::is_issued), api::field(0, "File", &C::file)};
   }
 };
 
@@ -69,6 +70,9 @@ struct NodeFacts {
   std::string not_ready = {};  ///< Why the server is absent or stalled; "" = it is neither.
   std::map<std::string, std::string> foreign_servers = {};  ///< The reason, by address.
   std::map<std::string, std::string> settings = {};  ///< Those that all servers should share.
+  /// The blocks, such as "tls.etcd", that have a CA but do not require client certificates.
+  std::vector<std::string> unused_client_cas = {};
+  bool etcd_needs_certificates = false;
   api::ClientPressure clients = {};
 
   static constexpr auto fields() {
@@ -101,6 +105,8 @@ struct NodeFacts {
                            field(0, "NotReady", &N::not_ready),
                            field(0, "ForeignServers", &N::foreign_servers),
                            field(0, "Settings", &N::settings),
+                           field(0, "UnusedClientCAs", &N::unused_client_cas),
+                           field(0, "EtcdNeedsCertificates", &N::etcd_needs_certificates),
                            field(0, "Clients", &N::clients)};
   }
 };

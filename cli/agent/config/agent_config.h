@@ -42,6 +42,7 @@ struct Ports {
   std::int64_t etcd = -1;       ///< <= 0 turns it off.
   std::int64_t zookeeper = -1;  ///< Likewise, as is the next.
   std::int64_t zookeeper_tls = -1;
+  std::int64_t etcd_metrics = -1;
   std::int64_t metrics = -1;  ///< <= 0 turns it off.
   std::int64_t server = 8300;
   std::int64_t serf_lan = 8301;
@@ -104,19 +105,22 @@ struct AgentConfig {
 
   bool dual_stack = true;  ///< A wildcard address serves both IPv4 and IPv6.
   std::string bind_addr = "0.0.0.0";
-  std::string serf_lan_addr;                     ///< For the serf_lan port; "" = bind_addr.
-  std::string advertise_addr;                    ///< "" = derived from bind_addr.
-  std::vector<std::string> http_addresses;       ///< IPs and unix:// paths.
-  std::vector<std::string> https_addresses;      ///< IPs and unix:// paths.
-  std::vector<std::string> dns_addresses;        ///< IPs.
-  std::vector<std::string> etcd_addresses;       ///< IPs and unix:// paths.
-  std::vector<std::string> zookeeper_addresses;  ///< IPs.
-  std::vector<std::string> metrics_addresses;    ///< IPs and unix:// paths.
+  std::string serf_lan_addr;                        ///< For the serf_lan port; "" = bind_addr.
+  std::string advertise_addr;                       ///< "" = derived from bind_addr.
+  std::vector<std::string> http_addresses;          ///< IPs and unix:// paths.
+  std::vector<std::string> https_addresses;         ///< IPs and unix:// paths.
+  std::vector<std::string> dns_addresses;           ///< IPs.
+  std::vector<std::string> etcd_addresses;          ///< IPs and unix:// paths.
+  std::vector<std::string> etcd_metrics_addresses;  ///< IPs and unix:// paths.
+  std::vector<std::string> zookeeper_addresses;     ///< IPs.
+  std::vector<std::string> metrics_addresses;       ///< IPs and unix:// paths.
   Ports ports;
   UnixSocketPermissions unix_sockets;
   TlsOptions https_tls;
   TlsOptions etcd_tls;  ///< Without a certificate, the port is in the clear.
   TlsOptions zookeeper_tls;
+  /// The blocks, such as "tls.etcd", that have a CA but do not require client certificates.
+  std::vector<std::string> unused_client_cas;
   NodeTlsOptions rpc_tls;
   AutoEncrypt auto_encrypt;
   Nanos https_handshake_timeout{std::chrono::seconds(5)};

@@ -72,10 +72,13 @@ Result<std::vector<Descriptor>> listen_for(const AgentConfig& config, Protocol p
   constexpr std::string_view settings[][2] = {{"-http-port", "-https-port"},
                                               {"-etcd-port", "-etcd-port"},
                                               {"-zookeeper-port", "ports.zookeeper_tls"},
-                                              {"ports.metrics", ""}};
+                                              {"ports.metrics", ""},
+                                              {"ports.etcd_metrics", ""}};
   return open_tcp_port(config, address, port,
                        settings[static_cast<std::size_t>(protocol)][has_tls ? 1 : 0],
-                       protocol == Protocol::metrics ? "addresses.metrics" : "-client");
+                       protocol == Protocol::metrics        ? "addresses.metrics"
+                       : protocol == Protocol::etcd_metrics ? "addresses.etcd_metrics"
+                                                            : "-client");
 }
 
 Result<void> check_addresses(const AgentConfig& config) {
@@ -110,6 +113,10 @@ Result<Listeners> Listeners::open(const AgentConfig& config,
                               Protocol::zookeeper));
   CONCLAVE_TRY(listeners.open(config, config.zookeeper_addresses, config.ports.zookeeper_tls,
                               zookeeper, Protocol::zookeeper));
+  if (config.ports.etcd_metrics > 0) {
+    CONCLAVE_TRY(listeners.open(config, config.etcd_metrics_addresses, config.ports.etcd_metrics,
+                                nullptr, Protocol::etcd_metrics));
+  }
   if (config.ports.metrics > 0) {
     CONCLAVE_TRY(listeners.open(config, config.metrics_addresses, config.ports.metrics, nullptr,
                                 Protocol::metrics));
@@ -170,11 +177,12 @@ void tell_places(const Listeners& listeners) {
   for (const ListeningPlace& place : listeners.places()) {
     log_info("agent", "Starting server: address={} network={} protocol={}", place.address,
              place.address.starts_with("unix://") ? "unix" : "tcp",
-             place.protocol == Protocol::etcd        ? "etcd"
-             : place.protocol == Protocol::zookeeper ? "zookeeper"
-             : place.protocol == Protocol::metrics   ? "metrics"
-             : place.tls                             ? "https"
-                                                     : "http");
+             place.protocol == Protocol::etcd           ? "etcd"
+             : place.protocol == Protocol::zookeeper    ? "zookeeper"
+             : place.protocol == Protocol::metrics      ? "metrics"
+             : place.protocol == Protocol::etcd_metrics ? "etcd-metrics"
+             : place.tls                                ? "https"
+                                                        : "http");
   }
 }
 

@@ -19,6 +19,7 @@ TextList addresses_at(const AgentConfig& config, std::int64_t port) {
       {ports.https, config.https_addresses},
       {ports.dns, config.dns_addresses},
       {ports.etcd, config.etcd_addresses},
+      {ports.etcd_metrics, config.etcd_metrics_addresses},
       {ports.zookeeper, config.zookeeper_addresses},
       {ports.zookeeper_tls, config.zookeeper_addresses},
       {ports.metrics, config.metrics_addresses},

@@ -102,7 +102,8 @@ std::string banner(const AgentConfig& config, const Identity& identity,
     constexpr const char* names[][2] = {{"HTTP", "HTTPS"},
                                         {"etcd", "etcd with TLS"},
                                         {"ZooKeeper", "ZooKeeper with TLS"},
-                                        {"Metrics", ""}};
+                                        {"Metrics", ""},
+                                        {"etcd metrics", ""}};
     line("Listening",
          fmt::format("{} on {}", names[static_cast<std::size_t>(place.protocol)][place.tls ? 1 : 0],
                      place.address));

@@ -53,6 +53,13 @@ CountedWatch::CountedWatch(const Call& call, Interval keys)
   account_->watches.add(1);
 }
 
+std::string token_in(const api::Request& request) {
+  std::string_view token = request.header("token");
+  if (token.empty()) token = request.header("authorization");
+  if (token.starts_with("Bearer ")) token.remove_prefix(std::string_view("Bearer ").size());
+  return std::string(token);
+}
+
 Task<void> finish_audit(Call* call, GrpcStatus status) {
   const api::AuditScope audit = std::exchange(call->audit, {});
   call->client.requester.audit = nullptr;

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "api/admission/admission.h"
@@ -68,6 +69,9 @@ class CountedWatch {
   const std::shared_ptr<ClientAccount> account_;
   const HeldMemory memory_;
 };
+
+/// The token in the metadata or the headers of a request; "" = none.
+std::string token_in(const api::Request& request);
 
 /// Writes the call's audit entry, if that has not been done. A response is sent only afterwards.
 Task<void> finish_audit(Call* call, GrpcStatus status);

@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -18,6 +20,7 @@ namespace {
 
 /// Of the lease that the server grants if the request names none.
 constexpr std::int64_t default_lease_ttl = 60;
+constexpr std::size_t settled_claims_max = 4096;
 
 /// In etcd these services are clients of the others, so their errors lose their codes. UNAVAILABLE
 /// is kept, because clients retry on it, and so is the end of the call's own deadline.
@@ -82,8 +85,15 @@ Task<GrpcResult<void>> await_change(Call* call, std::vector<Interval> ranges,
   }
 }
 
-/// Creates the client's key, unless it is there.
-Task<GrpcResult<LeaderKey>> enter_queue(Call* call, CampaignRequest request, bool updates_value) {
+/// A call's key, and its right to delete it.
+struct Candidate {
+  LeaderKey own;
+  std::int64_t claim = 0;  ///< 0 = the call must leave the key.
+  bool has_created = false;
+};
+
+/// Creates the client's key, or takes it over.
+Task<GrpcResult<Candidate>> enter_queue(Call* call, CampaignRequest request, bool updates_value) {
   if (request.lease == 0) {
     CONCLAVE_CO_TRY_ASSIGN(const auto granted, co_await grant_lease(call->keyspace(), &call->client,
                                                                     {.ttl = default_lease_ttl}));
@@ -92,18 +102,50 @@ Task<GrpcResult<LeaderKey>> enter_queue(Call* call, CampaignRequest request, boo
   LeaderKey own{.name = request.name,
                 .key = fmt::format("{}/{:x}", request.name, request.lease),
                 .lease = request.lease};
-  const RequestOp write =
-      op_of(PutRequest{.key = own.key, .value = request.value, .lease = own.lease});
-  std::vector<RequestOp> read = {op_of(RangeRequest{.key = own.key})};
-  CONCLAVE_CO_TRY_ASSIGN(const auto entered,
-                         co_await if_created_at(call, own.key, 0, write, std::move(read)));
-  own.rev = entered.header.revision;
-  if (entered.succeeded) co_return own;
-  const KeyValue& known = entered.responses.front().response_range->kvs.front();
-  own.rev = known.create_revision;
-  if (!updates_value || known.value == request.value) co_return own;
-  CONCLAVE_CO_TRY(co_await if_created_at(call, own.key, own.rev, write));
-  co_return own;
+  PutRequest put{.key = own.key, .value = request.value, .lease = own.lease};
+  for (;;) {
+    std::vector<RequestOp> read = {op_of(RangeRequest{.key = own.key})};
+    CONCLAVE_CO_TRY_ASSIGN(const auto entered,
+                           co_await if_created_at(call, own.key, 0, op_of(put), std::move(read)));
+    own.rev = entered.header.revision;
+    if (entered.succeeded) co_return Candidate{own, own.rev, true};
+    const KeyValue& known = entered.responses.front().response_range->kvs.front();
+    own.rev = known.create_revision;
+    PutRequest again = put;
+    if (!updates_value) again.value = known.value;
+    // No call can delete that key any more, so a holder that asks again writes nothing, as in etcd.
+    if (again.value == known.value && call->keyspace()->settled_claims.contains(known.mod_revision))
+      co_return Candidate{own};
+    CONCLAVE_CO_TRY_ASSIGN(const auto claimed,
+                           co_await if_created_at(call, own.key, own.rev, op_of(std::move(again))));
+    if (claimed.succeeded)
+      co_return Candidate{own, call->interruption() ? 0 : claimed.header.revision};
+  }
+}
+
+Task<void> leave_queue(Call* call, const Candidate* candidate) {
+  const LeaderKey& own = candidate->own;
+  RequestOp erase = op_of(DeleteRangeRequest{.key = own.key});
+  if (!candidate->has_created) {
+    const RangeRequest all = oldest_candidate(own.name);
+    TxnRequest unless_oldest{.compare = {{.result = CompareResult::greater,
+                                          .target = CompareTarget::create,
+                                          .key = all.key,
+                                          .create_revision = own.rev - 1,
+                                          .range_end = all.range_end}},
+                             .failure = {std::move(erase)}};
+    erase = {.request_txn = {std::move(unless_oldest)}};
+  }
+  TxnRequest request{
+      .compare = {{.target = CompareTarget::mod, .key = own.key, .mod_revision = candidate->claim}},
+      .success = {std::move(erase)}};
+  std::ignore = co_await decoded_txn(call->keyspace(), &call->client, std::move(request));
+}
+
+void settle_claim(Keyspace& keyspace, std::int64_t claim) {
+  std::set<std::int64_t>& settled = keyspace.settled_claims;
+  settled.insert(claim);
+  if (settled.size() > settled_claims_max) settled.erase(settled.begin());
 }
 
 /// Returns when the key is the oldest. It fails as soon as the key is gone.
@@ -129,19 +171,22 @@ Task<GrpcResult<ResponseHeader>> await_turn(Call* call, const LeaderKey* own, co
 Task<GrpcResult<CampaignResponse>> take_turn(Call* call, CampaignRequest request, bool is_lock) {
   // A cancelled call must still find its key and delete it. await_change() ends its wait.
   call->client.requester.cancellation = {};
-  const auto own = co_await enter_queue(call, std::move(request), !is_lock);
-  if (!own) co_return passed_on(own.error());
-  auto header = co_await await_turn(
-      call, &*own, is_lock ? "mutex: session is expired" : "election: session is expired");
+  const auto candidate = co_await enter_queue(call, std::move(request), !is_lock);
+  if (!candidate) co_return passed_on(candidate.error());
+  auto header =
+      co_await await_turn(call, &candidate->own,
+                          is_lock ? "mutex: session is expired" : "election: session is expired");
   // The client may have given up while the last read waited for its turn.
   const auto reason = call->interruption();
   if (header && reason && reason->code != GrpcCode::unavailable) header = std::unexpected(*reason);
-  if (header) co_return CampaignResponse{*header, *own};
-  // A client whose server stops keeps its place, and asks another one.
-  if (!call->grpc.exchange().is_stopping && header.error().code != GrpcCode::unavailable) {
-    static_cast<void>(co_await if_created_at(call, own->key, own->rev,
-                                             op_of(DeleteRangeRequest{.key = own->key})));
+  if (header) {
+    settle_claim(*call->keyspace(), candidate->claim);
+    co_return CampaignResponse{*header, candidate->own};
   }
+  // A server that has lost its leader cannot write, so the client keeps its place and asks another.
+  const bool can_write =
+      header.error().code != GrpcCode::unavailable || call->grpc.exchange().is_stopping;
+  if (can_write && candidate->claim != 0) co_await leave_queue(call, &*candidate);
   co_return passed_on(header.error());
 }
 

@@ -3,6 +3,12 @@
 /// The Lock and Election services. Both use ordinary keys, `name/<lease in hex>`, of which the
 /// oldest holds. etcd's client libraries do the same by themselves, so all of them exclude each
 /// other.
+///
+/// A call that fails deletes its key, but the client may have asked again with the same lease, at
+/// any server. So a call that finds the key writes it again, and that revision is its *claim*. A
+/// call deletes the key only while its claim is the key's last change. A call may also arrive after
+/// its own retry. So one that has not created the key deletes it only if its client was still there
+/// at the claim, and only while an older key exists, which proves that no call has returned it.
 
 #include "api/etcd/election.h"
 #include "daemon/etcd/server/call.h"

@@ -10,6 +10,7 @@
 
 #include "api/audit/entry.h"
 #include "base/core/host_port.h"
+#include "base/run/log.h"
 #include "daemon/etcd/service/authorization.h"
 #include "daemon/etcd/service/reading.h"
 #include "daemon/etcd/service/status.h"
@@ -79,6 +80,10 @@ Task<GrpcResult<MembersResponse>> remove_member(Call* call, MemberId request) {
   const auto done = co_await call->services.cluster.remove_peer(
       server.id, "", call->client.requester.cancellation);
   if (!done) co_return std::unexpected(operation_status(done.error()));
+  // etcd's response has no room for this.
+  log_warn("etcd",
+           "removed the member {}. Stop it if it still runs: with retry_join, it joins again",
+           server.name);
   MembersResponse rest = co_await members_now(call);
   std::erase_if(rest.members, [&](const ClusterMember& member) { return member.id == request.id; });
   co_return rest;

@@ -211,7 +211,9 @@ std::span<const Method> methods() { return method_table; }
 
 const Method* find_method(std::string_view path, api::Encoding encoding) {
   if (encoding == api::Encoding::json) {
-    if (!path.starts_with("/v3/") && !path.starts_with("/v3beta/")) return nullptr;
+    constexpr std::string_view versions[] = {"/v3/", "/v3beta/", "/v3alpha/"};
+    if (std::ranges::none_of(versions, [&](std::string_view one) { return path.starts_with(one); }))
+      return nullptr;
     path.remove_prefix(path.find('/', 1) + 1);
     if (path.starts_with("kv/lease/")) path.remove_prefix(std::string_view("kv/").size());
     if (path.empty()) return nullptr;

@@ -28,13 +28,6 @@ bool may_last(const Method& method) {
   return method.shape != Shape::unary || method.path.starts_with("/v3");
 }
 
-std::string token_in(const api::Request& request) {
-  std::string_view token = request.header("token");
-  if (token.empty()) token = request.header("authorization");
-  if (token.starts_with("Bearer ")) token.remove_prefix(std::string_view("Bearer ").size());
-  return std::string(token);
-}
-
 /// Keep-alives and probes. The changes of members are urgent too, but they cost more.
 bool is_vital_call(const Method& method) {
   return method.urgency == api::Urgency::vital && !method.is_write;
@@ -84,17 +77,33 @@ std::unique_ptr<api::Multiplexer> Port::multiplex(api::Multiplexer::Peer peer) {
   return api::make_http2_server(services_.keyspace.context.loop, serve_, std::move(peer));
 }
 
+/// A browser lets any page open a WebSocket and write to it, although it begins with a GET.
+bool Port::is_of_other_site(const api::Request& request) const {
+  if (!api::is_websocket_upgrade(request))
+    return api::is_cross_site_write(request, own_names_) || api::is_rebound(request, own_names_);
+  api::Request write = request;
+  write.method = api::Method::post;
+  return is_of_other_site(write);
+}
+
+const api::ExchangeHandler* Port::duplex_handler(const api::Request& head) const {
+  const Method* const method = find_method(head.path, api::Encoding::json);
+  if (method == nullptr || api::is_grpc(head) || is_of_other_site(head)) return nullptr;
+  return api::is_websocket_upgrade(head) || method->shape == Shape::bidi_stream ? &serve_ : nullptr;
+}
+
 Task<void> Port::serve(std::shared_ptr<api::Exchange> exchange) {
   const api::Request& request = exchange->request;
   AccessContext& context = services_.keyspace.context;
-  if (api::is_cross_site_write(request, own_names_) || api::is_rebound(request, own_names_)) {
+  if (is_of_other_site(request)) {
     co_return refuse_at_gateway(*exchange, {GrpcCode::permission_denied,
                                             "requests from pages of other web sites are refused"});
   }
   const auto encoding = api::is_grpc(request) ? api::Encoding::protobuf : api::Encoding::json;
   const Method* const method = find_method(request.path, encoding);
   if (encoding == api::Encoding::json) {
-    if (!request.path.starts_with("/v3")) co_return co_await probe_in_turn(exchange.get());
+    if (!request.path.starts_with("/v3"))
+      co_return co_await serve_probe(&services_.keyspace, exchange, MetricsAccess::checked);
     if (method == nullptr)
       co_return refuse_at_gateway(*exchange, {GrpcCode::not_found, "Not Found"});
     if (request.method != api::Method::post)
@@ -144,19 +153,6 @@ Task<void> Port::serve(std::shared_ptr<api::Exchange> exchange) {
   if (call.audit.entry() != nullptr) co_await finish_audit(&call, *status);
   call.grpc.finish(*status);
   count_end(*method, call, status->code, context.clock.boot_now() - began);
-}
-
-Task<void> Port::probe_in_turn(api::Exchange* exchange) {
-  AccessContext& context = services_.keyspace.context;
-  const api::Request& request = exchange->request;
-  Requester requester{.address = request.client_address,
-                      .token = token_in(request),
-                      .certificate = request.client_certificate,
-                      .cancellation = request.cancellation};
-  requester.flow =
-      flow_of(context, requester, request.connection.get(), request.path != "/metrics");
-  if (!co_await await_turn(&context, &requester)) co_return;
-  co_await serve_probe(&services_.keyspace, exchange, std::move(requester.token));
 }
 
 /// An absent server may be about to get the state. A stalled one fails at once.

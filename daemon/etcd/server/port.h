@@ -12,14 +12,13 @@
 #include <string>
 #include <vector>
 
-#include "api/http/exchange.h"
-#include "api/http/server.h"
+#include "api/http/duplex.h"
 #include "daemon/etcd/server/call.h"
 #include "daemon/etcd/server/methods.h"
 
 namespace conclave::daemon::etcd {
 
-class Port final : public api::HttpServer::Handler {
+class Port final : public api::DuplexHandler {
  public:
   /// `own_names`: the host names under which browsers may reach this server (api/rest/origins.h).
   Port(Services services, std::vector<std::string> own_names);
@@ -30,6 +29,7 @@ class Port final : public api::HttpServer::Handler {
                                std::uint64_t declared_bytes) const override;
   bool speaks_http2() const override { return true; }
   std::unique_ptr<api::Multiplexer> multiplex(api::Multiplexer::Peer peer) override;
+  const api::ExchangeHandler* duplex_handler(const api::Request& head) const override;
 
   /// Wakes the calls that wait whenever this server stops or resumes serving, so that they end or
   /// report it. Runs until the loop stops.
@@ -45,7 +45,7 @@ class Port final : public api::HttpServer::Handler {
   };
 
   Task<void> serve(std::shared_ptr<api::Exchange> exchange);
-  Task<void> probe_in_turn(api::Exchange* exchange);
+  bool is_of_other_site(const api::Request& request) const;
   std::optional<GrpcStatus> admit_call(const Method& method, Call& call);
   Task<std::optional<GrpcStatus>> await_state(const Call* call);
   MethodMetrics& metrics_of(const Method& method);

@@ -6,10 +6,13 @@
 #include <utility>
 #include <vector>
 
+#include "daemon/etcd/server/call.h"
+#include "daemon/etcd/service/authorization.h"
 #include "daemon/etcd/service/reading.h"
 #include "daemon/etcd/service/status.h"
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/contact.h"
+#include "daemon/request/path.h"
 
 namespace conclave::daemon::etcd {
 namespace {
@@ -105,15 +108,18 @@ Task<void> serve_checks(Keyspace* keyspace, api::Exchange* exchange, std::string
                     is_ok ? (is_verbose ? report : "") + "ok\n" : report);
 }
 
-/// Needs the same permission as the metrics of the HTTP port.
-void serve_metrics(AccessContext& context, api::Exchange& exchange, std::string token) {
-  const Requester requester{.node = {},
-                            .node_id = {},
-                            .address = exchange.request.client_address,
-                            .token = std::move(token)};
-  const auto allowed = check_permission(context, requester, api::Resource::agent, api::Level::read,
-                                        context.settings->node_name);
-  if (!allowed) return exchange.respond(403, plain_type, allowed.error().message);
+Result<void> check_metrics_access(Keyspace& keyspace, const Requester& requester) {
+  const auto writes_all = [](const Permissions& permissions, const ReadRows&) {
+    return permissions.covers(PermissionType::write, all_keys);
+  };
+  const bool is_certified = keyspace.options.trusts_certificates &&
+                            !requester.certificate.empty() && requester.token.empty();
+  if (is_certified && authorize_now(keyspace, {.requester = requester}, writes_all)) return {};
+  return check_permission(keyspace.context, requester, api::Resource::agent, api::Level::read,
+                          keyspace.context.settings->node_name);
+}
+
+void serve_metrics(AccessContext& context, api::Exchange& exchange) {
   exchange.respond(
       200, "text/plain; version=0.0.4; charset=utf-8",
       context.metrics.prometheus_text(etcd_metrics) +
@@ -126,20 +132,33 @@ void serve_metrics(AccessContext& context, api::Exchange& exchange, std::string 
 
 bool is_serving(const Keyspace& keyspace) { return serves_stale_reads(facts_of(keyspace)); }
 
-Task<void> serve_probe(Keyspace* keyspace, api::Exchange* exchange, std::string token) {
-  const std::string_view path = exchange->request.path;
+Task<void> serve_probe(Keyspace* keyspace, std::shared_ptr<api::Exchange> exchange,
+                       MetricsAccess access) {
+  const api::Request& request = exchange->request;
+  const std::string_view path = request.path;
+  Requester requester{.address = request.client_address,
+                      .token = token_in(request),
+                      .certificate = request.client_certificate,
+                      .cancellation = request.cancellation};
+  requester.flow =
+      flow_of(keyspace->context, requester, request.connection.get(), path != "/metrics");
+  if (!co_await await_turn(&keyspace->context, &requester)) co_return;
   const std::string_view first = path.substr(0, path.find('/', 1));
   const bool has_checks = first == "/livez" || first == "/readyz";
   if (!has_checks && path != "/version" && path != "/health" && path != "/metrics") {
     exchange->respond(404, plain_type, "404 page not found\n");
-  } else if (exchange->request.method != api::Method::get) {
+  } else if (request.method != api::Method::get && request.method != api::Method::options) {
+    // OPTIONS is how HAProxy checks, unless it is told otherwise.
     exchange->respond(405, plain_type, "Method Not Allowed\n");
   } else if (has_checks) {
-    co_await serve_checks(keyspace, exchange, path);
+    co_await serve_checks(keyspace, exchange.get(), path);
   } else if (path == "/health") {
-    co_await serve_health(keyspace, exchange);
+    co_await serve_health(keyspace, exchange.get());
   } else if (path == "/metrics") {
-    serve_metrics(keyspace->context, *exchange, std::move(token));
+    const auto allowed =
+        access == MetricsAccess::open ? Result<void>() : check_metrics_access(*keyspace, requester);
+    if (!allowed) co_return exchange->respond(403, plain_type, allowed.error().message);
+    serve_metrics(keyspace->context, *exchange);
   } else {
     exchange->respond(
         200, "application/json",

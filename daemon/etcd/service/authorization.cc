@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 #include "api/audit/entry.h"
+#include "api/model/acl.h"
 #include "daemon/etcd/service/credentials.h"
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/path.h"
@@ -37,7 +38,9 @@ Checked<EtcdCaller> caller_of(Keyspace& keyspace, const Client& client, const Re
     return std::unexpected(EtcdError::permission_denied);
   const auto claims =
       auth.is_enabled ? keyspace.tokens.read(requester.token, auth.token_key) : std::nullopt;
-  if (!claims || claims->expires_at < client.began)
+  if (!claims) return std::unexpected(EtcdError::invalid_token);
+  const TokenUses::Use use{claims->expires_at, client.began, keyspace.context.clock.wall_now()};
+  if (!keyspace.facts.token_uses.extend(requester.token, use, keyspace.options.token_ttl))
     return std::unexpected(EtcdError::invalid_token);
   return EtcdCaller{.user = claims->user, .password_epoch = claims->password_epoch};
 }
@@ -54,6 +57,14 @@ std::string identity_of(Keyspace& keyspace, const Client& client) {
   if (!is_user_token(client.requester.token) && client.requester.certificate.empty()) return "";
   const auto caller = caller_of(keyspace, client, whole_state(keyspace.context).rows());
   return caller && !caller->user.empty() ? "etcd:" + caller->user : "";
+}
+
+std::string accessor_of_password(Keyspace& keyspace, const std::string& password) {
+  // Both would name the anonymous token.
+  if (password.empty() || password == api::anonymous_secret) return "";
+  const Requester holder{.token = password};
+  const Checked<EtcdPrivilege> privilege = privilege_of(keyspace.context, holder);
+  return privilege && *privilege != EtcdPrivilege::none ? identify(keyspace.context, holder) : "";
 }
 
 Checked<EtcdCaller> authorize_now(Keyspace& keyspace, const Client& client, Need need) {

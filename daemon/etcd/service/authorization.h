@@ -25,6 +25,10 @@ inline constexpr auto needs_root = [](const Permissions& permissions, const Read
 /// "etcd:alice" if the client is one of etcd's users, else "".
 std::string identity_of(Keyspace& keyspace, const Client& client);
 
+/// If the password is the secret of a Conclave token with the rule `etcd`, its accessor; else "".
+/// Only this server's state is asked, so a password never travels to the primary datacenter.
+std::string accessor_of_password(Keyspace& keyspace, const std::string& password);
+
 /// Authorizes by this server's state, however old that is.
 Checked<EtcdCaller> authorize_now(Keyspace& keyspace, const Client& client, Need need);
 /// Runs authorize_now() as the check of daemon::authorize(). Await it at once, because `need` is

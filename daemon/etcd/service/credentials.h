@@ -3,7 +3,6 @@
 /// Passwords and tokens of etcd's users. A token is signed, so every server accepts it, and a login
 /// writes nothing.
 
-#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -14,12 +13,10 @@
 
 namespace conclave::daemon::etcd {
 
-inline constexpr Nanos token_lifetime = std::chrono::hours(24);
-
 struct TokenClaims {
   std::string user;
   std::uint64_t password_epoch = 0;
-  Nanos expires_at{};  ///< Unix time.
+  Nanos expires_at{};  ///< Unix time. TokenUses may extend it.
 };
 
 /// True for what sign_token() returns, and never for the secret of a Conclave token.

@@ -32,7 +32,9 @@ GrpcStatus status_of(const Error& error) {
     case ErrorCode::denied:
       return status_of(EtcdError::permission_denied);
     case ErrorCode::too_large:
-      return status_of(EtcdError::request_too_large);
+      if (error.reason != Reason::feature_level_too_low)
+        return status_of(EtcdError::request_too_large);
+      return {GrpcCode::failed_precondition, error.message};
     case ErrorCode::too_many:
       return status_of(EtcdError::too_many_requests);
     case ErrorCode::no_leader:

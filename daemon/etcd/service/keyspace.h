@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "api/etcd/errors.h"
@@ -63,6 +64,8 @@ struct Keyspace : Shared {
   Condition changed;
   /// How many keys follow the last page of a list, so that the next page need not count them again.
   LruCache<std::string, std::int64_t> remaining_counts;
+  /// The latest claims whose calls have returned a lock (daemon/etcd/server/elections.h).
+  std::set<std::int64_t> settled_claims;
   VerifiedTokens tokens;
   PasswordChecks password_checks;
 };

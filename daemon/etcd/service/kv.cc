@@ -195,7 +195,9 @@ Task<GrpcResult<ListBody>> range(Keyspace* keyspace, const Client* client, Range
 Task<GrpcResult<void>> range_in_parts(Keyspace* keyspace, const Client* client,
                                       RangeRequest request, SendPart send) {
   if (auto ready = co_await prepare_range(keyspace, client, &request); !ready) co_return ready;
-  if (!is_in_key_order(request))
+  // Keys that are sorted by another target come in one part.
+  const bool has_parts = is_in_key_order(request);
+  if (!has_parts && request.sort_order != SortOrder::none)
     co_return api::fail_call(GrpcCode::unimplemented,
                              "RangeStream does not support custom sort orders");
   if (has_filters(request))
@@ -207,7 +209,7 @@ Task<GrpcResult<void>> range_in_parts(Keyspace* keyspace, const Client* client,
   if (request.revision <= 0) request.revision = present;
   std::optional<std::int64_t> remaining;
   for (std::int64_t sent = 0, part_keys = part_keys_first;;) {
-    request.limit = std::min(part_keys, limit - sent);
+    if (has_parts) request.limit = std::min(part_keys, limit - sent);
     RangePage page;
     std::uint64_t bytes = 0;
     bool is_last = false;

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <optional>
 #include <string>
+#include <tuple>
+#include <vector>
 
 #include "base/run/random.h"
 #include "daemon/etcd/service/authorization.h"
@@ -95,11 +97,16 @@ Task<GrpcResult<ListBody>> list_leases(Keyspace* keyspace, const Client* client,
   co_return co_await render(keyspace, client, [&](const ReadRows& rows, ResponseWriter& writer) {
     bool is_covered = true;
     writer.merge(HeaderResponse{writer.header(read_summary(rows).revision)});
+    // etcd lists them by their expiry. This is the one at their grant or last stored renewal.
+    std::vector<std::tuple<std::uint64_t, std::uint64_t, std::int64_t>> ordered;
     visit_leases(rows, [&](const LeaseRow& lease) {
       is_covered = !restricted || restricted->covers_lease(PermissionType::read, rows, lease.id);
-      writer.add(slot_of(&LeaseLeasesResponse::leases), LeaseId{lease.id});
+      ordered.emplace_back(lease.end_ms, lease.since, lease.id);
       return is_covered;
     });
+    std::ranges::sort(ordered);
+    for (const auto& [end_ms, since, id] : ordered)
+      writer.add(slot_of(&LeaseLeasesResponse::leases), LeaseId{id});
     return is_covered ? EtcdError::none : EtcdError::permission_denied;
   });
 }

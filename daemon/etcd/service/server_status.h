@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/core/hash.h"
+#include "daemon/etcd/service/token_uses.h"
 
 namespace conclave::daemon::etcd {
 
@@ -32,6 +33,7 @@ struct ServerStatus {
   /// The highest revision in a response of this server. A follower learns the outcome of a write
   /// before it applies it, so reads of its own state wait for this revision.
   std::atomic<std::int64_t> acknowledged_revision = 0;
+  TokenUses token_uses = {};
 };
 
 }  // namespace conclave::daemon::etcd

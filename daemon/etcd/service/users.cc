@@ -90,11 +90,9 @@ Task<GrpcResult<Response>> list_names(Keyspace* keyspace, const Client* client, 
   co_return Response{keyspace->header(), std::move(names)};
 }
 
-}  // namespace
-
-Task<GrpcResult<AuthenticateResponse>> authenticate(Keyspace* keyspace, const Client* client,
-                                                    PasswordRequest request) {
-  CONCLAVE_CO_TRY(co_await await_leader(keyspace, client));
+/// Returns the user's new token.
+Task<GrpcResult<std::string>> log_in_user(Keyspace* keyspace, const Client* client,
+                                          PasswordRequest request) {
   if (!read_auth(whole_state(keyspace->context).rows()).is_enabled)
     co_return fail_with(EtcdError::auth_not_enabled);
   api::AuditEntry* const audit = client->requester.audit;
@@ -114,9 +112,27 @@ Task<GrpcResult<AuthenticateResponse>> authenticate(Keyspace* keyspace, const Cl
   if (!*is_right) co_return fail_with(EtcdError::auth_failed);
   if (audit != nullptr) audit->is_refused = false;
   CONCLAVE_CO_TRY_ASSIGN(const auto key, co_await token_key(keyspace));
-  co_return AuthenticateResponse{
-      keyspace->header(),
-      sign_token({user->name, user->password_epoch, client->began + token_lifetime}, key)};
+  const Nanos expiry =
+      token_expiry(keyspace->context.clock.wall_now(), keyspace->options.token_ttl);
+  co_return sign_token({user->name, user->password_epoch, expiry}, key);
+}
+
+}  // namespace
+
+Task<GrpcResult<AuthenticateResponse>> authenticate(Keyspace* keyspace, const Client* client,
+                                                    PasswordRequest request) {
+  CONCLAVE_CO_TRY(co_await await_leader(keyspace, client));
+  auto token = co_await log_in_user(keyspace, client, request);
+  if (token) co_return AuthenticateResponse{keyspace->header(), std::move(*token)};
+  std::string accessor = accessor_of_password(*keyspace, request.password);
+  if (accessor.empty()) co_return std::unexpected(std::move(token).error());
+  if (api::AuditEntry* const audit = client->requester.audit) {
+    audit->changes = {{"etcd.login", accessor}};
+    audit->accessor_id = std::move(accessor);
+    audit->is_refused = false;
+  }
+  // The secret itself is the token, so the client's permissions end with it.
+  co_return AuthenticateResponse{keyspace->header(), std::move(request.password)};
 }
 
 Task<GrpcResult<AuthStatusResponse>> auth_status(Keyspace* keyspace, const Client* client,

@@ -1,5 +1,6 @@
 // Rules about the etcd and ZooKeeper ports.
 
+#include <algorithm>
 #include <set>
 
 #include "base/core/humanize.h"
@@ -42,6 +43,21 @@ Cases etcd_port_missing(const Facts& facts) {
     if (facts.etcd.is_enabled && server.client_url.empty()) names.push_back(server.name);
   }
   return named_together(names);
+}
+
+Cases etcd_certificates_bypassed(const Facts& facts) {
+  return only_if(facts.accepts_any_node &&
+                 std::ranges::any_of(facts.nodes, &NodeFacts::etcd_needs_certificates));
+}
+
+Cases client_ca_unused(const Facts& facts) {
+  std::set<std::string> blocks;
+  std::vector<std::string> names;
+  for (const NodeFacts& node : facts.nodes) {
+    blocks.insert(node.unused_client_cas.begin(), node.unused_client_cas.end());
+    if (!node.unused_client_cas.empty()) names.push_back(node.name);
+  }
+  return only_if(!names.empty(), {in_words(names), in_words({blocks.begin(), blocks.end()})});
 }
 
 Cases zookeeper_import_unfinished(const Facts& facts) {
@@ -105,6 +121,13 @@ constexpr Rule protocol_table[] = {
     {"zookeeper_sessions_expiring", Severity::warning, Kind::cluster, zookeeper_sessions_expiring,
      "{1} ZooKeeper sessions have expired in the last 10 minutes.",
      "Look for long pauses in the clients, and check their network.", "conclave top"},
+    {"client_ca_unused", Severity::warning, Kind::cluster, client_ca_unused,
+     "On {1}, clients need no certificate, although a CA is set in {2}.",
+     "Set verify_incoming there, and restart. If clients have no certificates, remove the CA.",
+     "systemctl restart conclave-server"},
+    {"etcd_certificates_bypassed", Severity::warning, Kind::cluster, etcd_certificates_bypassed,
+     "The etcd port requires certificates, but any host can join as a server and read all keys.",
+     "Secure the cluster. That takes the place of etcd's peer TLS.", "conclave cluster secure"},
     {"etcd_port_cleartext", Severity::warning, Kind::cluster, etcd_port_cleartext,
      "The etcd port of {1} has no TLS, so keys and passwords cross the network in the clear.",
      "Set a certificate in tls.etcd.", "conclave tls cert create -server"},

@@ -50,8 +50,9 @@ Cases certificates(const Facts& facts) {
   for (const auto& [node, lives] : certificates_by_node(facts)) {
     const auto worst = std::ranges::min_element(lives, {}, expiry_of);
     if (worst == lives.end() || expiry_of(*worst) != wanted) continue;
-    cases.push_back(
-        {node, {time_in_words(std::chrono::seconds(std::max<std::int64_t>(worst->left_s, 0)))}});
+    const std::chrono::seconds left(std::max<std::int64_t>(worst->left_s, 0));
+    const bool is_supplied = !worst->is_issued && !worst->file.empty();
+    cases.push_back({node, {time_in_words(left), is_supplied ? " " + worst->file : ""}});
   }
   return cases;
 }
@@ -82,18 +83,19 @@ Cases ca_rotation_unfinished(const Facts& facts) {
 
 constexpr Rule security_table[] = {
     {"certificate_expired", Severity::critical, Kind::node, certificates<Expiry::expired>,
-     "The certificate of {0} has expired: other nodes reject its connections.",
+     "The certificate{2} of {0} has expired, so connections that use it fail.",
      "Replace its files. If the cluster issued it, start the node with -join-token.",
      "conclave cluster status"},
     {"catalog_sync_failing", Severity::critical, Kind::node, catalog_sync_failing,
      "{0} cannot update the catalog, so its services may be missing or out of date there: {1}", "",
      "journalctl -u conclave-agent"},
     {"certificate_expiring", Severity::warning, Kind::node, certificates<Expiry::soon>,
-     "The certificate of {0} expires in {1} and has not been renewed.",
+     "The certificate{2} of {0} expires in {1} and has not been renewed.",
      "Replace its files. If the cluster issued it, the node's log says why renewals fail.",
      "conclave cluster status"},
     {"certificate_to_replace", Severity::warning, Kind::node, certificates<Expiry::to_replace>,
-     "The certificate of {0} expires in {1}.", "Replace the certificate files.",
+     "The certificate{2} of {0} expires in {1}.",
+     "Replace its files with new ones from the same CA. The node reloads them by itself.",
      "conclave tls cert create"},
     {"security_step_failing", Severity::warning, Kind::node, security_step_failing,
      "{0} has not applied the cluster's security settings: {1}", "", "conclave cluster status"},

@@ -12,6 +12,9 @@ conclave_process_test(NAME etcd_stale_refusals SCRIPT stale_refusals_test.py TIM
 conclave_process_test(NAME etcd_space SCRIPT space_test.py TIMEOUT 600)
 conclave_process_test(NAME etcd_import SCRIPT import_test.py TIMEOUT 600)
 conclave_process_test(NAME etcd_moving SCRIPT moving_test.py TIMEOUT 600)
+conclave_process_test(NAME etcd_gateway SCRIPT gateway_test.py TIMEOUT 600)
+conclave_process_test(NAME etcd_lock_retry SCRIPT lock_retry_test.py TIMEOUT 600)
+conclave_process_test(NAME etcd_large_requests SCRIPT large_requests_test.py TIMEOUT 600)
 conclave_process_test(NAME etcd_port SCRIPT port_test.py TIMEOUT 600)
 conclave_process_test(NAME etcd_port_threads SCRIPT port_test.py TIMEOUT 600
   ENVIRONMENT CONCLAVE_FRONT_THREADS=2)

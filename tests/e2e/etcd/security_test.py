@@ -1,9 +1,12 @@
 """Who may do what on the etcd port. Oracle: "Security" in docs/etcd.md."""
 
+import http.client
 import json
 import pathlib
+import ssl
 import subprocess
 import tempfile
+import time
 import unittest
 import uuid
 
@@ -284,6 +287,30 @@ class Authority:
         return grpc.ssl_channel_credentials(*(file.read_bytes() for file in files))
 
 
+class Logins(Case):
+    def test_a_conclave_token_with_the_rule_is_a_password_for_any_name(self):
+        server = self.serve(ClosedEtcdServer)
+        reader, other = server.token('etcd = "read"'), server.token('operator = "write"')
+        for refusal in ("FAILED_PRECONDITION", "INVALID_ARGUMENT"):
+            for name in ("ann", "nobody"):
+                token = self.client().log_in(name, reader)
+                self.assertEqual(rights_of(self.client(token)), READING)
+            for password in (other, UNKNOWN_SECRET, "anonymous", ""):
+                self.assertEqual(code_of(self.client().log_in, "ann", password), refusal)
+            if refusal == "FAILED_PRECONDITION":
+                enable_authentication(self.client(MANAGER))
+
+    def test_a_token_in_use_outlives_one_that_is_not(self):
+        self.serve(EtcdServer, {"etcd": {"token_ttl": "5s"}})
+        enable_authentication(self.client())
+        idle, busy = self.user("root"), self.user("root")
+        end = time.monotonic() + 6
+        while time.monotonic() < end:
+            busy.get("a")
+            time.sleep(0.1)
+        self.assertEqual(code_of(idle.get, "a"), "UNAUTHENTICATED")
+
+
 class Certificates(Case):
     def setUp(self):
         self.ca = Authority(self)
@@ -300,6 +327,32 @@ class Certificates(Case):
         enable_authentication(self.certified(), CERTIFIED_USER)
         self.assertEqual(rights_of(self.certified()), READING | {"write", "delete"})
         self.assertEqual(rights_of(self.certified(), "other"), {"grant"})
+
+    def test_metrics_need_a_certificate_that_may_write_all_keys_or_the_probe_port(self):
+        port = free_port()
+        self.serve(ClosedEtcdServer,
+                   {"tls": {"etcd": self.ca.verifying}, "ports": {"etcd_metrics": port}})
+        context = ssl.create_default_context(cafile=self.ca.ca)
+        context.load_cert_chain(self.ca.folder / "dc1-client-consul-0.pem",
+                                self.ca.folder / "dc1-client-consul-0-key.pem")
+
+        def status():
+            connection = http.client.HTTPSConnection(self.server.etcd_address, context=context)
+            self.addCleanup(connection.close)
+            connection.request("GET", "/metrics")
+            return connection.getresponse().status
+
+        self.assertEqual(status(), 200)
+        enable_authentication(self.certified(), CERTIFIED_USER)
+        self.assertEqual(status(), 403)
+        self.assertEqual(gateway(f"127.0.0.1:{port}", "/metrics")[0], 200)
+
+    def test_doctor_reports_a_ca_that_is_not_enforced(self):
+        tls = {**self.ca.verifying, "verify_incoming": False}
+        self.serve(EtcdServer, {"ports": {"zookeeper_tls": free_port()},
+                                "tls": {"etcd": tls, "zookeeper": tls}})
+        said = " ".join(self.server.run("doctor").stdout.split())
+        self.assertIn("although a CA is set in tls.etcd and tls.zookeeper", said)
 
     def test_other_clients_cannot_connect(self):
         self.serve(EtcdServer, {"tls": {"etcd": self.ca.verifying}})

@@ -37,9 +37,11 @@ TEST(TlsConfig, listener_settings_override_the_defaults) {
       https { cert_file = "web", key_file = "web-key", verify_incoming = false
               tls_min_version = "TLSv1_2"
               tls_cipher_suites = "TLS_RSA_WITH_AES_128_CBC_SHA, TLS_RSA_WITH_AES_256_CBC_SHA" }
+      etcd { tls_cipher_suites = "TLS_AES_128_GCM_SHA256,TLS_CHACHA20_POLY1305_SHA256" }
       internal_rpc { ca_path = "cas", verify_server_hostname = true }
     })");
   ASSERT_TRUE(config) << config.error().message;
+  EXPECT_EQ(config->etcd_tls.suites, "");
   EXPECT_EQ(config->ports.https, 8501);
   EXPECT_EQ(config->https_addresses, TextList{"127.0.0.2"});
   EXPECT_EQ(config->https_tls, (TlsOptions{.ca_file = "ca",

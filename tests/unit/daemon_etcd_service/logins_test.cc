@@ -1,8 +1,9 @@
-/// PasswordChecks and VerifiedTokens.
+/// PasswordChecks, VerifiedTokens and TokenUses.
 
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -11,6 +12,7 @@
 #include "base/run/sharing/client_account.h"
 #include "daemon/etcd/service/credentials.h"
 #include "daemon/etcd/service/password_checks.h"
+#include "daemon/etcd/service/token_uses.h"
 
 namespace conclave::daemon::etcd {
 namespace {
@@ -68,6 +70,28 @@ TEST(VerifiedTokens, a_remembered_token_is_invalid_under_another_key) {
   EXPECT_FALSE(tokens.read(token + "00", "old"));
   EXPECT_FALSE(tokens.read(token, "new"));
   EXPECT_FALSE(tokens.read(token, ""));
+}
+
+TEST(TokenUses, a_token_is_valid_for_its_ttl_after_its_last_use) {
+  using std::chrono::hours;
+  TokenUses uses;
+  const auto call = [&](const char* token, int began, int now) {
+    return uses.extend(token, {hours(24), hours(began), hours(now)}, hours(24));
+  };
+  EXPECT_TRUE(call("used", 20, 20));
+  EXPECT_FALSE(call("idle", 25, 25));
+  EXPECT_TRUE(call("used", 44, 44));
+  EXPECT_FALSE(call("used", 69, 69));
+  EXPECT_FALSE(call("used", 70, 70));
+  EXPECT_TRUE(call("stream", 1, 100));
+}
+
+TEST(TokenUses, a_ttl_of_zero_never_expires_but_revives_no_token) {
+  const Nanos later = std::chrono::years(100);
+  const auto claims = read_token(sign_token({"ann", 1, token_expiry({}, {})}, "key"), "key");
+  TokenUses uses;
+  EXPECT_TRUE(uses.extend("endless", {claims.value().expires_at, later, later}, {}));
+  EXPECT_FALSE(uses.extend("expired", {later / 2, later, later}, {}));
 }
 
 }  // namespace

@@ -16,15 +16,32 @@ constexpr KeyRule etcd_keys[] = {
      "compact history beyond this size once it is ten minutes old; 0 = no limit", size,
      Range{0, 1LL << 50}},
     {"etcd.max_request_bytes", CONCLAVE_FIELD(etcd.request_bytes_max), "maximum size of a write",
-     size, Range{1024, 3 << 20}},
+     size, Range{1024, api::etcd::request_bytes_ceiling}},
     {"etcd.max_txn_ops", CONCLAVE_FIELD(etcd.txn_operations_max),
-     "maximum operations in a transaction", Range{1, 4096}},
+     "maximum operations in a transaction", Range{1, api::etcd::txn_operations_ceiling}},
     {"etcd.progress_notify_interval", CONCLAVE_FIELD(etcd.progress_interval),
      "time between progress notifications to quiet watches", Range{100ms, 24h}},
     {"etcd.snapshot_format", CONCLAVE_FIELD(etcd.snapshot_format),
      "what `etcdctl snapshot save` gives: `conclave`, a backup of everything, or `etcd`, this "
      "keyspace in etcd's format"},
+    {"etcd.token_ttl", CONCLAVE_FIELD(etcd.token_ttl),
+     "how long the token of an etcd user is valid after its last use; 0 = until the password "
+     "changes",
+     Range{0s, 8760h}},
 };
+
+Result<void> settle_probe_port(const Settings& settings, AgentConfig& config) {
+  const Ports& ports = config.ports;
+  if (ports.etcd_metrics <= 0) return {};
+  const std::string place = settings.place_of("ports.etcd_metrics");
+  if (ports.etcd <= 0) return refuse(place + " needs ports.etcd");
+  for (const std::int64_t other :
+       {ports.http, ports.https, ports.metrics, ports.zookeeper, ports.zookeeper_tls}) {
+    if (ports.etcd_metrics == other) return refuse(place + ": another listener has this port");
+  }
+  config.etcd.has_probe_port = true;
+  return {};
+}
 
 Result<void> settle_etcd(Settings& settings, AgentConfig& config) {
   const std::string& url = config.etcd.client_url;
@@ -33,6 +50,7 @@ Result<void> settle_etcd(Settings& settings, AgentConfig& config) {
   }
   if (config.etcd.snapshot_format != "conclave" && config.etcd.snapshot_format != "etcd")
     return refuse(settings.place_of("etcd.snapshot_format") + " must be conclave or etcd");
+  CONCLAVE_TRY(settle_probe_port(settings, config));
   if (config.ports.etcd <= 0) return {};
   if (!config.server) {
     return refuse(settings.place_of("ports.etcd") +
@@ -54,9 +72,11 @@ Result<void> settle_etcd(Settings& settings, AgentConfig& config) {
         "the etcd port cannot check client certificates without TLS: set tls.etcd.cert_file and "
         "key_file");
   }
-  if (has_own_ca && !tls.verify)
+  if (has_own_ca && !tls.verify) {
     config.warnings.emplace_back(
         "tls.etcd has a CA, but client certificates count only with tls.etcd.verify_incoming");
+    config.unused_client_cas.emplace_back("tls.etcd");
+  }
   config.etcd.trusts_certificates = tls.verify && has_own_ca;
   config.etcd.is_http_restricted =
       !config.block_endpoints.empty() || !config.allow_write_http_from.empty() ||

@@ -21,6 +21,10 @@ constexpr KeyRule network_keys[] = {
     {"addresses.etcd", text,
      "addresses for the etcd API: IP addresses or unix:///path; by default client_addr",
      address_list, per_node},
+    {"addresses.etcd_metrics", text,
+     "addresses for etcd's metrics and probes: IP addresses or unix:///path; by default "
+     "client_addr",
+     address_list, per_node},
     {"addresses.http", text,
      "addresses for HTTP: IP addresses or unix:///path; by default client_addr", address_list,
      per_node},
@@ -55,6 +59,10 @@ constexpr KeyRule network_keys[] = {
     {"ports.etcd", CONCLAVE_FIELD(ports.etcd),
      "port for the etcd API on a server, usually 2379; -1 or 0 turns it off", port_range,
      Flag{"etcd-port"}, per_node},
+    {"ports.etcd_metrics", CONCLAVE_FIELD(ports.etcd_metrics),
+     "port that serves only etcd's metrics and probes, without TLS or credentials, such as 2381; "
+     "-1 or 0 turns it off",
+     port_range, per_node},
     {"ports.http", CONCLAVE_FIELD(ports.http), "port for HTTP; -1 or 0 turns it off", port_range,
      Flag{"http-port"}, per_node},
     {"ports.https", CONCLAVE_FIELD(ports.https),
@@ -168,6 +176,10 @@ Result<void> check_addresses(const AgentConfig& config, const Settings& settings
   if (config.ports.etcd > 0) {
     CONCLAVE_TRY(check_http_addresses(config.etcd_addresses, settings, "addresses.etcd"));
   }
+  if (config.ports.etcd_metrics > 0) {
+    CONCLAVE_TRY(
+        check_http_addresses(config.etcd_metrics_addresses, settings, "addresses.etcd_metrics"));
+  }
   if (config.ports.metrics > 0) {
     CONCLAVE_TRY(check_http_addresses(config.metrics_addresses, settings, "addresses.metrics"));
     if (config.ports.metrics == config.ports.http || config.ports.metrics == config.ports.https) {
@@ -214,12 +226,18 @@ Result<void> settle_network(Settings& settings, AgentConfig& config) {
   }
   config.https_addresses = listener_addresses(settings, "addresses.https");
   config.etcd_addresses = listener_addresses(settings, "addresses.etcd");
+  config.etcd_metrics_addresses = listener_addresses(settings, "addresses.etcd_metrics");
   config.zookeeper_addresses = listener_addresses(settings, "addresses.zookeeper");
   config.metrics_addresses = listener_addresses(settings, "addresses.metrics");
   // A socket file in client_addr belongs to HTTP, and the ZooKeeper port cannot use one at all.
   if (!settings.is_given("addresses.https")) std::erase_if(config.https_addresses, is_socket);
   if (!settings.is_given("addresses.etcd")) std::erase_if(config.etcd_addresses, is_socket);
   if (!settings.is_given("addresses.metrics")) std::erase_if(config.metrics_addresses, is_socket);
+  if (!settings.is_given("addresses.etcd_metrics")) {
+    std::erase_if(config.etcd_metrics_addresses, is_socket);
+  } else if (config.ports.etcd_metrics <= 0) {
+    settings.ignore("addresses.etcd_metrics", "ports.etcd_metrics is not set");
+  }
   std::erase_if(config.zookeeper_addresses, is_socket);
   if (settings.is_given("addresses.metrics") && config.ports.metrics <= 0) {
     settings.ignore("addresses.metrics", "ports.metrics is not set");

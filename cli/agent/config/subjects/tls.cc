@@ -132,6 +132,10 @@ constexpr SuiteName suite_names[] = {
     {"TLS_RSA_WITH_AES_256_GCM_SHA384", "AES256-GCM-SHA384"},
 };
 
+/// Go takes these in a list of suites, and ignores them.
+constexpr std::string_view tls_13_suites[] = {"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384",
+                                              "TLS_CHACHA20_POLY1305_SHA256"};
+
 struct VersionName {
   std::string_view name;
   std::string_view older;  ///< Legacy name, accepted only in the top-level key.
@@ -184,13 +188,15 @@ Result<std::string> read_suites(const Section& section, TlsVersion oldest) {
   const std::string given = section.text("tls_cipher_suites");
   if (given.empty()) return std::string();
   const std::string place = section.place_of("tls_cipher_suites");
-  if (oldest == TlsVersion::v1_3) {
-    return refuse(place + ": TLS 1.3 cipher suites are not configurable");
-  }
   std::string list;
   for (std::size_t at = 0; at <= given.size();) {
     const std::size_t end = std::min(given.find(',', at), given.size());
     const std::string_view name = trim_spaces(std::string_view(given).substr(at, end - at));
+    at = end + 1;
+    if (std::ranges::count(tls_13_suites, name) > 0) continue;
+    if (oldest == TlsVersion::v1_3) {
+      return refuse(place + ": TLS 1.3 cipher suites are not configurable");
+    }
     const auto* known = std::ranges::find(suite_names, name, &SuiteName::standard);
     if (known == std::end(suite_names)) {
       return refuse(fmt::format(
@@ -198,7 +204,6 @@ Result<std::string> read_suites(const Section& section, TlsVersion oldest) {
           place, name));
     }
     list += (list.empty() ? "" : ":") + std::string(known->openssl);
-    at = end + 1;
   }
   return list;
 }

@@ -7,7 +7,7 @@ constexpr KeyRule zookeeper_keys[] = {
     {"zookeeper.max_conns_per_client", CONCLAVE_FIELD(zookeeper.connections_per_client_max),
      "maximum connections from one address; 0 = no limit", Range{0, 1 << 30}},
     {"zookeeper.max_request_bytes", CONCLAVE_FIELD(zookeeper.request_bytes_max),
-     "maximum size of a request; ZooKeeper's jute.maxbuffer", size, Range{1024, 3 << 20}},
+     "maximum size of a request; ZooKeeper's jute.maxbuffer", size, Range{1024, 10 << 20}},
     {"zookeeper.max_session_timeout", CONCLAVE_FIELD(zookeeper.session_timeout_max),
      "longest session timeout that is granted"},
     {"zookeeper.max_sessions_per_client", CONCLAVE_FIELD(zookeeper.sessions_per_client_max),
@@ -55,6 +55,10 @@ Result<void> settle_zookeeper(Settings& settings, AgentConfig& config) {
   if (tls.verify && tls.ca_file.empty() && tls.ca_path.empty())
     return refuse(
         "the ZooKeeper port cannot check client certificates without tls.zookeeper.ca_file");
+  if (!tls.verify &&
+      (settings.is_given("tls.zookeeper.ca_file") || settings.is_given("tls.zookeeper.ca_path"))) {
+    config.unused_client_cas.emplace_back("tls.zookeeper");
+  }
   return {};
 }
 

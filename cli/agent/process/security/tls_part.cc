@@ -157,7 +157,8 @@ std::vector<daemon::problems::CertificateLife> TlsPart::certificates() const {
     if (!valid) return;
     lives.push_back({.left_s = (valid->until - clock_.wall_now()) / second,
                      .lifetime_s = (valid->until - valid->from) / second,
-                     .is_issued = options.certificate_file.ends_with("/security/node.pem")});
+                     .is_issued = options.certificate_file.ends_with("/security/node.pem"),
+                     .file = options.certificate_file});
   };
   if (has_https_) add(*https_, https_options_);
   if (etcd_ != nullptr) add(*etcd_, etcd_options_);

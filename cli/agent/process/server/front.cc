@@ -84,6 +84,11 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
       daemon::etcd::Services{keyspace_, shared.cluster, shared.snapshots, shared.shrinker},
       shared.host_names);
   etcd_server_.emplace(loop_, limits, *etcd_port_, shared.metrics);
+  if (!shared.etcd.options.has_probe_port) return;
+  limits = shared.limits;
+  limits.client_pool = api::ClientPool::metrics;
+  probe_port_.emplace(keyspace_, shared.host_names);
+  probe_server_.emplace(loop_, limits, *probe_port_, shared.metrics);
 }
 
 Front::~Front() { join(); }
@@ -124,7 +129,9 @@ void Front::reconfigure(const std::shared_ptr<const daemon::ServerSettings>& set
 void Front::serve(std::vector<HttpSocket> sockets) {
   loop_.post([this, sockets = std::move(sockets)] {
     for (const HttpSocket& socket : sockets) {
-      (socket.protocol == Protocol::etcd ? *etcd_server_ : server_)
+      (socket.protocol == Protocol::etcd           ? *etcd_server_
+       : socket.protocol == Protocol::etcd_metrics ? *probe_server_
+                                                   : server_)
           .serve(socket.descriptor, socket.tls);
     }
   });
@@ -138,6 +145,7 @@ Task<void> Front::stop_here(Nanos grace) {
   std::vector<Task<bool>> stops;
   stops.push_back(stop_server(&server_, grace));
   if (etcd_server_) stops.push_back(stop_server(&*etcd_server_, grace));
+  if (probe_server_) stops.push_back(stop_server(&*probe_server_, grace));
   co_await run_together(&loop_, "stop serving", std::move(stops));
   if (context_.remote_locks) co_await context_.remote_locks->settle(grace);
 }

@@ -22,6 +22,7 @@
 #include "cli/agent/process/listeners.h"
 #include "cli/agent/process/server/in_process_upstream.h"
 #include "daemon/etcd/server/port.h"
+#include "daemon/etcd/server/probe_port.h"
 #include "daemon/etcd/service/keyspace.h"
 #include "daemon/http/context.h"
 #include "daemon/http/forwarding.h"
@@ -118,6 +119,8 @@ class Front {
   // Only with an etcd port.
   std::optional<daemon::etcd::Port> etcd_port_;
   std::optional<api::HttpServer> etcd_server_;
+  std::optional<daemon::etcd::ProbePort> probe_port_;
+  std::optional<api::HttpServer> probe_server_;
   std::optional<api::RpcServer> agents_;  ///< Only on a thread of its own.
   std::thread thread_;
 };

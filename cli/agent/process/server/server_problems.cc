@@ -47,7 +47,6 @@ ServerProblems::ServerProblems(const RoleParts& parts, ServerPart& server,
       front_(front),
       is_reachable_without_key_(parts.config.encrypt.empty() &&
                                 !daemon::problems::is_loopback_address(parts.identity.address)),
-      settings_(parts.config.shared_settings),
       examiner_(
           {.jobs = parts.jobs,
            .store = server.store(),
@@ -58,11 +57,21 @@ ServerProblems::ServerProblems(const RoleParts& parts, ServerPart& server,
            .node_name = parts.config.node_name,
            .complete_node = std::bind_front(&ServerProblems::complete_node, this),
            .security_report = [this] { return server_.security_operations().security_report(); },
-           .complete_cluster = std::bind_front(&ServerProblems::complete_cluster, this)}) {}
+           .complete_cluster = std::bind_front(&ServerProblems::complete_cluster, this)}) {
+  reconfigure(parts.config);
+}
+
+void ServerProblems::reconfigure(const AgentConfig& config) {
+  settings_ = config.shared_settings;
+  unused_client_cas_ = config.unused_client_cas;
+  etcd_needs_certificates_ = config.ports.etcd > 0 && config.etcd_tls.verify;
+}
 
 void ServerProblems::complete_node(daemon::problems::NodeFacts& facts) const {
   facts.certificates = tls_.certificates();
   facts.settings = settings_;
+  facts.unused_client_cas = unused_client_cas_;
+  facts.etcd_needs_certificates = etcd_needs_certificates_;
   facts.clients = front_.clients->local().pressure();
   const daemon::ReadinessFacts readiness = daemon::readiness_facts(server_.replica());
   if (!daemon::serves_stale_reads(readiness)) facts.not_ready = daemon::why_not_ready(readiness);

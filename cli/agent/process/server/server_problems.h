@@ -4,7 +4,7 @@
 
 #include <map>
 #include <string>
-#include <utility>
+#include <vector>
 
 #include "cli/agent/process/role.h"
 #include "cli/agent/process/server/server_part.h"
@@ -19,7 +19,7 @@ class ServerProblems {
   ServerProblems(const RoleParts& parts, ServerPart& server, daemon::ServerContext& front);
 
   daemon::problems::Monitor& monitor() { return examiner_.monitor(); }
-  void reconfigure(std::map<std::string, std::string> shared) { settings_ = std::move(shared); }
+  void reconfigure(const AgentConfig& config);
   void stop() { examiner_.stop(); }
 
  private:
@@ -31,6 +31,8 @@ class ServerProblems {
   daemon::ServerContext& front_;
   const bool is_reachable_without_key_;
   std::map<std::string, std::string> settings_;  ///< Those that all servers should share.
+  std::vector<std::string> unused_client_cas_;
+  bool etcd_needs_certificates_ = false;
   daemon::problems::Examiner examiner_;
 };
 

@@ -306,10 +306,10 @@ void ServerRole::reconfigure(const AgentConfig& config) {
   dns_directory_.permit(settings, dns_token());
   for (const auto& front : fronts_) front->reconfigure(settings, *options, http_limits(config));
   if (zookeeper_port_) zookeeper_port_->reconfigure();
-  main_.post([this, acl = config.acl, backup = config.backup, shared = config.shared_settings] {
-    problems_->reconfigure(shared);
-    server_->reconfigure(acl);
-    server_->backups().configure(backup);
+  main_.post([this, config] {
+    problems_->reconfigure(config);
+    server_->reconfigure(config.acl);
+    server_->backups().configure(config.backup);
   });
 }
 
