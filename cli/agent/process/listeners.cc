@@ -113,7 +113,7 @@ Result<Listeners> Listeners::open(const AgentConfig& config,
                               Protocol::zookeeper));
   CONCLAVE_TRY(listeners.open(config, config.zookeeper_addresses, config.ports.zookeeper_tls,
                               zookeeper, Protocol::zookeeper));
-  if (config.ports.etcd_metrics > 0) {
+  if (config.etcd.has_probe_port) {
     CONCLAVE_TRY(listeners.open(config, config.etcd_metrics_addresses, config.ports.etcd_metrics,
                                 nullptr, Protocol::etcd_metrics));
   }

@@ -30,11 +30,14 @@ constexpr KeyRule etcd_keys[] = {
      Range{0s, 8760h}},
 };
 
-Result<void> settle_probe_port(const Settings& settings, AgentConfig& config) {
+Result<void> settle_probe_port(Settings& settings, AgentConfig& config) {
   const Ports& ports = config.ports;
   if (ports.etcd_metrics <= 0) return {};
+  if (ports.etcd <= 0) {
+    settings.ignore("ports.etcd_metrics", "ports.etcd is not set");
+    return {};
+  }
   const std::string place = settings.place_of("ports.etcd_metrics");
-  if (ports.etcd <= 0) return refuse(place + " needs ports.etcd");
   for (const std::int64_t other :
        {ports.http, ports.https, ports.metrics, ports.zookeeper, ports.zookeeper_tls}) {
     if (ports.etcd_metrics == other) return refuse(place + ": another listener has this port");
