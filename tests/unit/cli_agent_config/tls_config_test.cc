@@ -25,6 +25,19 @@ TEST(TlsConfig, is_off_by_default) {
   EXPECT_EQ(config->rpc_tls, NodeTlsOptions{.tls = {.verify = false}});
 }
 
+TEST(TlsConfig, a_client_port_with_a_ca_of_its_own_trusts_none_of_the_defaults) {
+  const auto config = load(R"(
+    tls {
+      defaults { ca_file = "agents", ca_path = "more-agents" }
+      etcd { ca_file = "clients" }
+      zookeeper { ca_path = "clients" }
+    })");
+  ASSERT_TRUE(config) << config.error().message;
+  EXPECT_EQ(config->etcd_tls.ca_file + config->etcd_tls.ca_path, "clients");
+  EXPECT_EQ(config->zookeeper_tls.ca_file + config->zookeeper_tls.ca_path, "clients");
+  EXPECT_EQ(config->https_tls.ca_path, "more-agents");
+}
+
 TEST(TlsConfig, listener_settings_override_the_defaults) {
   const auto config = load(R"(
     datacenter = "East"

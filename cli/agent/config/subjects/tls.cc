@@ -220,6 +220,17 @@ Result<TlsOptions> read_section(const Section& section) {
   return options;
 }
 
+/// A CA of `tls.defaults` usually signs the certificates of all agents. So a port of etcd or
+/// ZooKeeper that names CAs of its own trusts no others.
+Result<TlsOptions> read_client_port(const Settings& settings, std::string_view listener) {
+  CONCLAVE_TRY_ASSIGN(TlsOptions options, read_section(Section(settings, listener)));
+  const bool has_file = settings.is_given(fmt::format("tls.{}.ca_file", listener));
+  const bool has_path = settings.is_given(fmt::format("tls.{}.ca_path", listener));
+  if (has_file && !has_path && !options.ca_file.empty()) options.ca_path.clear();
+  if (has_path && !has_file && !options.ca_path.empty()) options.ca_file.clear();
+  return options;
+}
+
 void warn_of_moved_keys(const Settings& settings, AgentConfig& config) {
   const auto* const given = std::get_if<std::string>(settings.value("tls_min_version"));
   const std::string version = given != nullptr ? *given : settings.text("tls_min_version");
@@ -275,9 +286,9 @@ Result<void> settle_tls(Settings& settings, AgentConfig& config) {
     return refuse("verify_outgoing is not valid in the tls.grpc stanza");
   }
   CONCLAVE_TRY_ASSIGN(config.https_tls, read_section(Section(settings, "https")));
-  CONCLAVE_TRY_ASSIGN(config.etcd_tls, read_section(Section(settings, "etcd")));
+  CONCLAVE_TRY_ASSIGN(config.etcd_tls, read_client_port(settings, "etcd"));
   config.etcd_tls.accepts_http2 = true;
-  CONCLAVE_TRY_ASSIGN(config.zookeeper_tls, read_section(Section(settings, "zookeeper")));
+  CONCLAVE_TRY_ASSIGN(config.zookeeper_tls, read_client_port(settings, "zookeeper"));
   const Section rpc(settings, "internal_rpc");
   NodeTlsOptions& nodes = config.rpc_tls;
   CONCLAVE_TRY_ASSIGN(nodes.tls, read_section(rpc));
