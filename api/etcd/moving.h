@@ -39,7 +39,7 @@ struct ImportStatus {
   std::uint64_t free_bytes = 0;
   bool has_quota = false;  ///< False: free_bytes is what the disk has room for.
   std::vector<PrefixQuota> quotas = {};
-  bool takes_history = false;  ///< The feature level lets an import of history be repeated.
+  bool is_at_level_9 = false;  ///< Large values and history need that feature level.
   bool has_access_control = false;
   bool trusts_certificates = false;
 
@@ -54,7 +54,7 @@ struct ImportStatus {
                       field(7, "free_bytes", &M::free_bytes),
                       field(8, "has_quota", &M::has_quota),
                       field(9, "quotas", &M::quotas),
-                      field(10, "takes_history", &M::takes_history),
+                      field(10, "is_at_level_9", &M::is_at_level_9),
                       field(11, "has_access_control", &M::has_access_control),
                       field(12, "trusts_certificates", &M::trusts_certificates)};
   }

@@ -26,7 +26,7 @@ Task<GrpcResult<ImportStatus>> import_status(Keyspace* keyspace, const Client* c
       .request_bytes_max = static_cast<std::uint64_t>(keyspace->options.request_bytes_max),
       .free_bytes = capacity - std::min(capacity, keyspace->facts.used_bytes.load()),
       .has_quota = keyspace->facts.quota_bytes != 0,
-      .takes_history = feature_level(whole_state(keyspace->context).rows()) >= bounded_steps_level,
+      .is_at_level_9 = feature_level(whole_state(keyspace->context).rows()) >= bounded_steps_level,
       .has_access_control = settings.acl.enabled,
       .trusts_certificates = keyspace->options.trusts_certificates};
   if (settings.key_quotas == nullptr) co_return status;

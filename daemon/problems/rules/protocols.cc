@@ -106,8 +106,8 @@ constexpr Rule protocol_table[] = {
     {"etcd_import_unfinished", Severity::critical, Kind::cluster, etcd_import_unfinished,
      "An import from etcd has not finished, so the etcd API rejects writes and its leases do not "
      "run.",
-     "If it was interrupted, run it again. If the old etcd is gone, `conclave import -finish` "
-     "keeps what was copied.",
+     "If it was interrupted, run it again. `conclave import -abort` drops the copied keys, and "
+     "`conclave import -finish` keeps them.",
      "conclave import etcd://SOURCE etcd://DESTINATION"},
     {"zookeeper_import_unfinished", Severity::critical, Kind::cluster, zookeeper_import_unfinished,
      "An import from ZooKeeper has not finished, so the ZooKeeper port closes every connection.",

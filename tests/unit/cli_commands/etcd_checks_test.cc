@@ -17,7 +17,7 @@ To roomy_destination() {
   return {.status = api::etcd::ImportStatus{.request_bytes_max = 1 << 20,
                                             .free_bytes = 100 << 20,
                                             .has_quota = true,
-                                            .takes_history = true,
+                                            .is_at_level_9 = true,
                                             .has_access_control = true,
                                             .trusts_certificates = true}};
 }
@@ -35,6 +35,12 @@ struct Case {
 constexpr Case cases[] = {
     {"cannot write it again", false, [](From& f, To&, auto&) { f.sizes.add_key("k", 1 << 20); }},
     {"at least 5242945", true, [](From& f, To&, auto&) { f.sizes.add_old_version("k", 5 << 20); }},
+    {"feature-level -raise", true,
+     [](From& f, To&, auto& status) {
+       f.sizes.add_key("k", 5 << 20);
+       status.request_bytes_max = 10 << 20;
+       status.is_at_level_9 = false;
+     }},
     {"No setting", true, [](From& f, To&, auto&) { f.sizes.add_key("k", 20 << 20); }},
     {"storage.quota_bytes.", true, [](From& f, To&, auto&) { f.sizes.key_bytes = 1 << 30; }},
     {"-no-history", true, [](From& f, To&, auto&) { f.sizes.history_bytes = 1 << 30; }},

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
+#include "api/etcd/options.h"
 #include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
@@ -15,8 +17,8 @@ using api::etcd::ImportStatus;
 using api::etcd::StoredUser;
 using EtcdFindings = std::vector<EtcdFinding>;
 
-/// The highest value of etcd.max_request_bytes.
-constexpr std::uint64_t etcd_request_bytes_ceiling = 10 << 20;
+/// Below feature level 9, a command must be smaller.
+constexpr std::uint64_t old_command_bytes_max = 4 << 20;
 /// What a request adds to its key and value.
 constexpr std::uint64_t request_overhead_bytes = 64;
 /// An import's request may exceed the limit of a write by 512 KiB.
@@ -52,7 +54,7 @@ void check_emptiness(const EtcdSourceFacts& from, const ImportStatus& to, EtcdFi
                            "or put these keys beside them with -below PREFIX.",
                            counted(to.keys, "key"), counted(to.leases, "lease"))});
   }
-  if (from.wants_history && !to.takes_history) {
+  if (from.wants_history && !to.is_at_level_9) {
     found.push_back({false,
                      "The history is not copied, because the destination is below feature level 9: "
                      "see `conclave operator feature-level`."});
@@ -66,10 +68,16 @@ void check_emptiness(const EtcdSourceFacts& from, const ImportStatus& to, EtcdFi
 
 void check_largest(const EtcdSizes& sizes, const ImportStatus& to, EtcdFindings& found) {
   const std::uint64_t needed = sizes.largest_bytes + request_overhead_bytes;
+  if (needed >= old_command_bytes_max && !to.is_at_level_9) {
+    found.push_back(
+        {true, fmt::format("The key {} takes {}, which needs feature level 9. Run "
+                           "`conclave operator feature-level -raise`.",
+                           printable(sizes.largest_key), size_text(sizes.largest_bytes))});
+  }
   if (needed <= to.request_bytes_max) return;
   const bool stops = needed > to.request_bytes_max + import_excess_bytes;
   const std::string advice =
-      needed > etcd_request_bytes_ceiling
+      std::cmp_greater(needed, api::etcd::request_bytes_ceiling)
           ? "No setting allows that: make the value smaller, and compact the source"
           : fmt::format("Set etcd.max_request_bytes to at least {} on every server", needed);
   found.push_back(

@@ -116,7 +116,7 @@ class EtcdImport {
 
   /// Of a file, the revision after which its history is copied.
   std::int64_t history_from() const {
-    if (!wants_history() || !to_.status || !to_.status->takes_history) return from_.revision();
+    if (!wants_history() || !to_.status || !to_.status->is_at_level_9) return from_.revision();
     return std::min(from_.revision(), std::max(from_.snapshot()->compacted, to_.revision));
   }
 
