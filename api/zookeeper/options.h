@@ -4,10 +4,19 @@
 
 #include <chrono>
 #include <cstdint>
+#include <string>
+#include <vector>
 
 #include "base/core/duration.h"
 
 namespace conclave::api::zookeeper {
+
+struct KerberosOptions {
+  std::string keytab = {};     ///< "" = Kerberos is off.
+  std::string principal = {};  ///< "" = any principal of the keytab.
+  bool removes_host = false;
+  bool removes_realm = false;
+};
 
 struct Options {
   Nanos session_timeout_min{std::chrono::seconds(4)};
@@ -15,6 +24,12 @@ struct Options {
   std::int64_t request_bytes_max = 0xFFFFF;
   std::int64_t connections_per_client_max = 4096;  ///< 0 = no limit, like the next.
   std::int64_t sessions_per_client_max = 8192;
+  /// Identities that pass the nodes' ACLs: the scheme, a colon, and the id as an ACL has it.
+  std::vector<std::string> super_users = {};
+  bool skips_acl = false;
+  std::string digest_algorithm = "SHA1";
+  KerberosOptions kerberos = {};
+  bool requires_tls = false;  ///< On the port that has no certificate of its own.
 };
 
 }  // namespace conclave::api::zookeeper

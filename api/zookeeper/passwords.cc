@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <openssl/crypto.h>
+#include <openssl/err.h>
 #include <openssl/evp.h>
 
 #include <map>
@@ -14,17 +15,24 @@ namespace {
 
 constexpr std::string_view sasl_realm = "zk-sasl-md5";
 
-std::string hash_with(const EVP_MD* method, std::string_view bytes) {
+/// "" if OpenSSL lacks the algorithm.
+std::string try_hash(const char* algorithm, std::string_view bytes) {
   std::string hash(EVP_MAX_MD_SIZE, '\0');
-  unsigned size = 0;
-  const int ok = EVP_Digest(bytes.data(), bytes.size(),
-                            reinterpret_cast<unsigned char*>(hash.data()), &size, method, nullptr);
-  CONCLAVE_ASSERT_WHY(ok == 1, "OpenSSL must provide SHA-1 and MD5");
-  hash.resize(size);
+  std::size_t size = 0;
+  const int ok = EVP_Q_digest(nullptr, algorithm, nullptr, bytes.data(), bytes.size(),
+                              reinterpret_cast<unsigned char*>(hash.data()), &size);
+  if (ok != 1) ERR_clear_error();  // TLS connections of this thread would take it for theirs.
+  hash.resize(ok == 1 ? size : 0);
   return hash;
 }
 
-std::string md5_hex(std::string_view bytes) { return encode_hex(hash_with(EVP_md5(), bytes)); }
+std::string hash_with(const char* algorithm, std::string_view bytes) {
+  std::string hash = try_hash(algorithm, bytes);
+  CONCLAVE_ASSERT_WHY(!hash.empty(), "the caller has called check_hash()");
+  return hash;
+}
+
+std::string md5_hex(std::string_view bytes) { return encode_hex(hash_with("MD5", bytes)); }
 
 /// Reads `a=b,c="d"`.
 std::map<std::string, std::string> read_directives(std::string_view text) {
@@ -46,9 +54,14 @@ std::map<std::string, std::string> read_directives(std::string_view text) {
 
 }  // namespace
 
-std::string digest_id(std::string_view credential) {
+Result<void> check_hash(const std::string& algorithm) {
+  if (!try_hash(algorithm.c_str(), "").empty()) return {};
+  return refuse(fmt::format("the OpenSSL of this server does not provide {}", algorithm));
+}
+
+std::string digest_id(std::string_view credential, const std::string& algorithm) {
   return fmt::format("{}:{}", credential.substr(0, credential.find(':')),
-                     encode_base64(hash_with(EVP_sha1(), credential)));
+                     encode_base64(hash_with(algorithm.c_str(), credential)));
 }
 
 std::string sasl_secret(std::string_view user, std::string_view password) {

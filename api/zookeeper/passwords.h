@@ -7,10 +7,16 @@
 #include <string>
 #include <string_view>
 
+#include "base/core/result.h"
+
 namespace conclave::api::zookeeper {
 
+/// Fails if this host's OpenSSL lacks the hash, as under FIPS it lacks MD5. The functions below
+/// require theirs: `algorithm`, or "MD5" for SASL.
+Result<void> check_hash(const std::string& algorithm);
+
 /// The identity for "user:password": the user, a colon and a hash.
-std::string digest_id(std::string_view credential);
+std::string digest_id(std::string_view credential, const std::string& algorithm = "SHA1");
 
 /// What a server must know of a SASL user, in hexadecimal.
 std::string sasl_secret(std::string_view user, std::string_view password);

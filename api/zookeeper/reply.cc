@@ -11,6 +11,13 @@ constexpr std::size_t reply_header_bytes = 20;
 constexpr std::int32_t event_xid = -1;
 constexpr std::int32_t state_connected = 3;
 
+/// Clients before 3.7 fail on QuotaExceeded itself, some fatally. All know SystemError, and none
+/// takes it for a lost connection.
+std::int32_t wire_code(Code code) {
+  constexpr std::int32_t system_error = -1;
+  return code == Code::quota_exceeded ? system_error : std::to_underlying(code);
+}
+
 void append_multi_header(std::string& out, std::int32_t type, bool is_end, std::int32_t error) {
   append_int32(out, type);
   append_u8(out, is_end ? 1 : 0);
@@ -35,7 +42,7 @@ Reply::Reply(std::string& out, std::int32_t xid, std::uint64_t zxid)
 void Reply::end(Code code) {
   if (code != Code::ok) {
     out_.resize(start_ + reply_header_bytes - 4);
-    append_int32(out_, std::to_underlying(code));
+    append_int32(out_, wire_code(code));
   }
   patch_int32(out_, start_, out_.size() - start_ - 4);
 }
@@ -93,8 +100,8 @@ void append_part_header(std::string& out, OpCode opcode) {
 }
 
 void append_failed_part(std::string& out, Code code) {
-  append_multi_header(out, -1, false, std::to_underlying(code));
-  append_int32(out, std::to_underlying(code));
+  append_multi_header(out, -1, false, wire_code(code));
+  append_int32(out, wire_code(code));
 }
 
 void append_multi_end(std::string& out) { append_multi_header(out, -1, true, -1); }

@@ -37,6 +37,9 @@ struct TreeReport {
   bool is_importing = false;
   /// Identities whose token no longer exists, or whose password this server cannot unseal.
   std::uint64_t broken_identities = 0;
+  /// Identities that work, but give no permission under the default policy deny.
+  std::uint64_t unpermitted_identities = 0;
+  std::uint64_t sasl_users = 0;
 
   static constexpr auto fields() {
     using M = TreeReport;
@@ -49,7 +52,9 @@ struct TreeReport {
                       field(0, "Sessions", &M::sessions),
                       field(0, "DataBytes", &M::data_bytes),
                       field(0, "Importing", &M::is_importing),
-                      field(0, "BrokenIdentities", &M::broken_identities)};
+                      field(0, "BrokenIdentities", &M::broken_identities),
+                      field(0, "UnpermittedIdentities", &M::unpermitted_identities),
+                      field(0, "SASLUsers", &M::sasl_users)};
   }
 };
 
@@ -149,9 +154,10 @@ struct WatchesReport {
   }
 };
 
-/// The body of PUT /v1/zookeeper/identity. It replaces the identity.
+/// The body of PUT /v1/zookeeper/identity. It replaces the identity's token.
 struct IdentityRequest {
-  std::string password = {};     ///< Required for `sasl:` and `digest:`, refused for the others.
+  /// For `sasl:` and `digest:`. "" keeps the password; a new `sasl:` user is then for Kerberos.
+  std::string password = {};
   std::string accessor_id = {};  ///< Of the token whose permissions it gets; "" = none.
 
   static constexpr auto fields() {

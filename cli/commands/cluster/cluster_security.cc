@@ -17,6 +17,7 @@
 #include "cli/commands/cluster/anonymous_discovery.h"
 #include "cli/commands/cluster/cluster_steps.h"
 #include "cli/commands/cluster/datacenters.h"
+#include "cli/commands/cluster/locked_out.h"
 #include "cli/commands/command.h"
 
 namespace conclave::cli {
@@ -231,8 +232,9 @@ void show_plan(Terminal& terminal, const SecurityReport& report, SecurityStep fr
         << "  - Agents keep syncing the services they have now. Each agent may write those "
            "service\n"
            "    names on any node: review them with `conclave catalog services -node NAME`.\n"
-           "  - Clients of an etcd port need credentials too. It gets no TLS (docs/etcd.md).\n"
-           "  - So do those of a ZooKeeper port: give them identities (docs/zookeeper.md).\n"
+           "  - Clients of the etcd and ZooKeeper ports need credentials. Both ports accept TLS "
+           "too.\n"
+           "  - `etcdctl snapshot save` may need a token with `acl = \"write\"` (docs/etcd.md).\n"
            "  - /metrics needs a token with `agent_prefix \"\" { policy = \"read\" }`.\n";
   }
   terminal.out << "  - New hosts need a join token: conclave cluster join-token\n"
@@ -259,6 +261,7 @@ int secure_cluster(Terminal& terminal, const AgentClient& operator_client, Secur
       manager.emplace(*found);
       const auto set = (plan.hides_services ? hide_services : show_services_to_all)(client());
       if (!set) return stop_at(terminal, step, set.error());
+      terminal.out << describe_locked_out(client());
       if (steps.asks &&
           !is_confirmed(
               terminal,
@@ -329,8 +332,9 @@ Result<int> secure_by_plan(const Invocation& call, SecurePlan& plan) {
     return std::unexpected(safe.error());
   }
   show_plan(call.terminal, report, step, plan);
+  const std::string locked_out = describe_locked_out(call.client());
+  call.out << (locked_out.empty() && !steps.is_dry ? "\n" : locked_out);
   if (steps.is_dry) return exit_ok;
-  call.out << "\n";
   if (steps.asks && !is_confirmed(call.terminal, "Proceed?")) {
     call.out << "Nothing was changed.\n";
     return exit_failed;
@@ -375,7 +379,7 @@ const DeclaredCommand cluster_secure_command({
 
   You can interrupt it at any time. Run it again to continue, or run `conclave cluster open` to roll
   back. Only the last step affects clients: it denies requests without a token. To give tokens to
-  your applications first, stop before that step with -until known.
+  your applications first (the plan names those of etcd and ZooKeeper), stop with -until known.
 
       $ conclave cluster secure -dry-run
       $ conclave cluster secure)",

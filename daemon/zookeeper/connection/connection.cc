@@ -76,8 +76,9 @@ void Connection::take_output(std::string& into) {
     if (phase_ == Phase::ending && pending_.empty() && !is_behind()) close();
     return;
   }
-  if (const Nanos now = host_.now(); !output_.is_within_reply() && !is_confirmed(now))
-    return renew(now);
+  const Nanos now = host_.now();
+  if (!output_.is_within_reply() && !is_confirmed(now)) return renew(now);
+  activity_.sent_at = now;
   const std::size_t limit = is_behind() ? delivered_bytes_max : reply_backlog_bytes_max;
   const bool was_full = output_.size() >= limit;
   output_.take(into);
@@ -270,13 +271,15 @@ bool Connection::take_request(std::string_view frame) {
                     batch_bytes_ + frame.size() <= batch_bytes_max &&
                     batch_rows_ + rows_of_ops(request->ops) <= batch_rows_max;
   if (!pending_.empty() && !(is_logged && fits)) return false;
-  if (!is_logged && must_catch_up(*request)) return false;
+  if (!is_logged && (must_check_ticket(*request) || must_catch_up(*request))) return false;
   Admission admission = admit(*request);
   if (!admission.is_admitted) {
     is_throttled_ = true;
     return false;
   }
   consume(frame);
+  activity_.opcode = request->opcode;
+  if (request->xid >= 0) activity_.xid = request->xid;
   ++(is_write(request->opcode) ? owner_.traffic_.writes : owner_.traffic_.reads);
   if (is_logged) {
     add_write(std::move(*request), std::move(admission.audit), frame.size());
@@ -299,6 +302,7 @@ void Connection::finish_audit(std::unique_ptr<Audit> audit, Code code, std::uint
 }
 
 void Connection::count_reply() {
+  activity_.zxid = owner_.zxid_;
   ++sent_;
   ++owner_.traffic_.replies;
 }

@@ -10,6 +10,7 @@
 /// Each request and each run of events takes a turn of its client (Host::try_turn). The handshake,
 /// pings and sending take none.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -53,6 +54,30 @@ struct Holdings {
   std::size_t watches = 0;
 };
 
+struct Latencies {
+  void add(Nanos latency) { add({1, latency, latency, latency}); }
+  void add(const Latencies& more) {
+    if (more.count == 0) return;
+    *this = {count + more.count, sum + more.sum, count == 0 ? more.min : std::min(min, more.min),
+             std::max(max, more.max)};
+  }
+
+  std::uint64_t count = 0;
+  Nanos sum{};
+  Nanos min{};
+  Nanos max{};
+};
+
+/// What the word `cons` shows of a connection's last requests.
+struct Activity {
+  OpCode opcode = OpCode::create_session;
+  std::int32_t xid = 0;    ///< Pings and other requests with a fixed xid leave it.
+  std::uint64_t zxid = 0;  ///< The server's, at the last reply.
+  Nanos sent_at{};         ///< Boot time of the last output.
+  Nanos write_latency{};
+  Latencies write_latencies = {};
+};
+
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
   Connection(Connections& owner, std::uint64_t id, Client client,
@@ -80,6 +105,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::size_t pending_writes() const { return pending_.size(); }
   std::uint64_t received() const { return received_; }
   std::uint64_t sent() const { return sent_; }
+  const Activity& activity() const { return activity_; }
   Holdings holdings() const;
 
  private:
@@ -96,7 +122,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     ending,  ///< Takes no more requests, and is closed when all is answered and sent.
     closed,
   };
-  /// Whether this server has caught up with the leader for the next request in the input.
+  /// Whether this server has caught up with the leader, or has checked the Kerberos ticket, for the
+  /// next request in the input.
   enum class CatchUp : std::uint8_t { none, running, done };
   struct Joining {
     ZkConnect command;
@@ -224,7 +251,11 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void forget_permissions();
   Code add_identity(AuthId id);
   Code authenticate(const Request& request);
+  bool must_check_ticket(const Request& request);
   Code continue_sasl(std::string_view response);
+  Code continue_kerberos(std::string_view message);
+  Code refuse_login(const Error& why);
+  void note_credentials();
   void list_identities();
 
   Connections& owner_;
@@ -238,6 +269,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool has_turn_ = false;  ///< The turn that it has waited for is unused.
   std::uint64_t received_ = 0;
   std::uint64_t sent_ = 0;
+  Activity activity_;
 
   std::string input_;
   std::size_t consumed_ = 0;
@@ -258,6 +290,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool was_granted_ = false;
   CatchUp catch_up_ = CatchUp::none;
   std::string sasl_nonce_;
+  std::shared_ptr<KerberosLogin> kerberos_;          ///< While such a login is under way.
   std::map<std::string, std::string> sasl_secrets_;  ///< Those that it has proved, by user.
 
   std::unique_ptr<Joining> joining_;

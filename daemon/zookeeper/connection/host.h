@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "api/zookeeper/acl.h"
 #include "api/zookeeper/request.h"
@@ -36,7 +37,21 @@ struct Client : Requester {
   }
 
   Credentials credentials = {};
-  std::shared_ptr<ClientConnection> connection = nullptr;  ///< For the host.
+  /// digest_id() of each password with SHA-1, as identities store it whatever ACLs use.
+  std::vector<std::string> digests = {};
+  // For the host.
+  std::shared_ptr<ClientConnection> connection = nullptr;
+  std::shared_ptr<const void> listing = nullptr;
+};
+
+/// A SASL login whose Kerberos ticket was accepted (RFC 4752). It does no I/O.
+class KerberosLogin {
+ public:
+  virtual ~KerberosLogin() = default;
+  /// Takes the client's next message, the ticket first. nullopt: the login has succeeded.
+  virtual Result<std::optional<std::string>> answer(std::string_view message) = 0;
+  /// The client's id in the scheme `sasl`.
+  virtual std::string id() const = 0;
 };
 
 /// What Conclave's own access control allows a client.
@@ -116,7 +131,13 @@ class Host {
 
   /// nullptr: access control is off. Valid until Connections::forget_permissions().
   virtual std::unique_ptr<const Permissions> permissions_of(const Client& client) = 0;
+  /// nullopt: no such user has a password.
   virtual std::optional<std::string> sasl_secret_of(std::string_view user) = 0;
+  virtual void accept_ticket(std::string_view, Done<std::shared_ptr<KerberosLogin>> done) {
+    done(refuse("Kerberos is off"));
+  }
+  /// The client has a new connection, identity or token.
+  virtual void note_credentials(Client&) {}
   /// Applies overload shedding and rate limits.
   virtual Admission admit(const Client& client, const Request& request) = 0;
 

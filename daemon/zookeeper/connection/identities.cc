@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/zookeeper/identities.h"
 #include "api/zookeeper/jute.h"
 #include "api/zookeeper/passwords.h"
 #include "base/core/text.h"
@@ -13,13 +14,16 @@ namespace {
 constexpr std::size_t identities_max = 32;
 constexpr std::size_t identity_bytes_max = 4096;
 constexpr std::size_t nonce_bytes = 24;
+/// Tickets from Active Directory list the user's groups.
+constexpr std::size_t ticket_bytes_max = 64 << 10;
 
 }  // namespace
 
 const Permissions* Connection::permissions() {
   if (std::exchange(are_permissions_known_, true)) return permissions_.get();
   permissions_ = host_.permissions_of(client_);
-  client_.credentials.is_superuser = permissions_ != nullptr && permissions_->is_superuser();
+  client_.credentials.is_superuser = (permissions_ != nullptr && permissions_->is_superuser()) ||
+                                     passes_acls(client_.credentials.ids, owner_.options_);
   client_.identity = permissions_ == nullptr ? "" : permissions_->accessor_id();
   was_granted_ = was_granted_ || permissions_ == nullptr || permissions_->allow_any_node();
   return permissions_.get();
@@ -82,16 +86,34 @@ Code Connection::add_identity(AuthId id) {
   for (const AuthId& known : ids) bytes += known.id.size();
   if (ids.size() >= identities_max || bytes > identity_bytes_max) return Code::auth_failed;
   ids.push_back(std::move(id));
-  are_permissions_known_ = false;
+  note_credentials();
   return Code::ok;
+}
+
+void Connection::note_credentials() {
+  are_permissions_known_ = false;
+  host_.note_credentials(client_);
+}
+
+/// The reply has only a code, so the log gets the reason.
+Code Connection::refuse_login(const Error& why) {
+  host_.note_drop(client_, Drop::permission, "its login failed: " + why.message);
+  return Code::auth_failed;
 }
 
 /// Any password is accepted: a wrong one is just another identity.
 Code Connection::authenticate(const Request& request) {
-  if (request.scheme == "digest") return add_identity({"digest", digest_id(request.credential)});
+  if (request.scheme == "digest") {
+    const std::string& algorithm = owner_.options_.digest_algorithm;
+    if (const auto usable = check_hash(algorithm); !usable) return refuse_login(usable.error());
+    AuthId id{"digest", digest_id(request.credential, algorithm)};
+    if (std::ranges::count(client_.credentials.ids, id) == 0 && check_hash("SHA1"))
+      client_.digests.push_back(digest_id(request.credential));
+    return add_identity(std::move(id));
+  }
   if (request.scheme == "token" && request.credential.size() <= identity_bytes_max) {
     client_.token = request.credential;
-    are_permissions_known_ = false;
+    note_credentials();
     return Code::ok;
   }
   const bool is_known_already =
@@ -99,8 +121,43 @@ Code Connection::authenticate(const Request& request) {
   return is_known_already ? Code::ok : Code::auth_failed;
 }
 
+/// The host needs files to check a ticket, so the request stays in the input meanwhile.
+bool Connection::must_check_ticket(const Request& request) {
+  const bool begins_login = request.opcode == OpCode::sasl && request.problem == Code::ok &&
+                            sasl_nonce_.empty() && kerberos_ == nullptr;
+  if (!begins_login || catch_up_ == CatchUp::done || !is_kerberos_ticket(request.credential) ||
+      request.credential.size() > ticket_bytes_max) {
+    return false;
+  }
+  catch_up_ = CatchUp::running;
+  host_.accept_ticket(request.credential,
+                      then([this](Result<std::shared_ptr<KerberosLogin>> login) {
+                        catch_up_ = CatchUp::done;
+                        if (!login) refuse_login(login.error());
+                        kerberos_ = std::move(login).value_or(nullptr);
+                      }));
+  return true;
+}
+
+Code Connection::continue_kerberos(std::string_view message) {
+  const std::shared_ptr<KerberosLogin> login = std::exchange(kerberos_, nullptr);
+  if (login == nullptr || message.size() > ticket_bytes_max) return Code::auth_failed;
+  const auto challenge = login->answer(message);
+  if (!challenge) return refuse_login(challenge.error());
+  if (*challenge) {
+    kerberos_ = login;
+    append_buffer(output_.tail(), **challenge);
+    return Code::ok;
+  }
+  append_int32(output_.tail(), -1);  // Java's client waits for a null token.
+  return add_identity({"sasl", login->id()});
+}
+
 Code Connection::continue_sasl(std::string_view response) {
+  if (kerberos_ != nullptr || (sasl_nonce_.empty() && is_kerberos_ticket(response)))
+    return continue_kerberos(response);
   if (sasl_nonce_.empty()) {
+    if (const auto usable = check_hash("MD5"); !usable) return refuse_login(usable.error());
     sasl_nonce_ = encode_base64(host_.random_bytes(nonce_bytes));
     append_buffer(output_.tail(), sasl_challenge(sasl_nonce_));
     return Code::ok;

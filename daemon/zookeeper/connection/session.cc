@@ -12,8 +12,9 @@
 namespace conclave::daemon::zookeeper {
 namespace {
 
-/// For the handshake, and for a client to prove an identity that has a permission.
-constexpr Nanos introduction_time_max = std::chrono::seconds(10);
+constexpr Nanos handshake_time_max = std::chrono::seconds(10);
+/// For a client to prove an identity that has a permission. A person may have to paste a token.
+constexpr Nanos introduction_time_max = std::chrono::minutes(1);
 /// A busy session is renewed this often within its timeout.
 constexpr int renewals_per_timeout = 20;
 /// Pings overtake requests that have waited for this part of the timeout. A client waits a third.
@@ -112,6 +113,7 @@ void Connection::join() {
   append_handshake_reply(output_.tail(), row->timeout_ms, session_, joined->password,
                          joined->has_read_only_flag);
   finish_audit(std::move(joined->audit), Code::ok, outcome.revision);
+  host_.note_credentials(client_);
   needs_renewal_ = true;
   phase_ = Phase::serving;
 }
@@ -142,9 +144,8 @@ void Connection::tick(Nanos now) {
     needs_renewal_ = true;
     wake();
   }
-  const bool is_late = now - accepted_at_ > introduction_time_max;
   if (session_ == 0) {
-    if (is_late) return close();
+    if (now - accepted_at_ > handshake_time_max) return close();
     if (joining_ != nullptr && joining_->awaits_removal) wake();
     return;
   }
@@ -164,6 +165,7 @@ void Connection::tick(Nanos now) {
   if (now - heard_at_ > 2 * timeout_) return close();  // Its expiry has not reached this server.
   if (unconfirmed_since_ && now - *unconfirmed_since_ > timeout_ / 3)
     return drop(Drop::unconfirmed, "no leader has confirmed its session");
+  const bool is_late = now - accepted_at_ > introduction_time_max;
   if (is_late && !was_granted_ && permissions() != nullptr && !was_granted_) {
     host_.propose(client_, ZkExpire{session_, batch_.connection}, [](const Result<Outcome>&) {});
     return drop(Drop::permission, "none of its identities has a `znode` permission");

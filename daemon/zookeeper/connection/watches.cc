@@ -1,5 +1,7 @@
 #include "daemon/zookeeper/connection/watches.h"
 
+#include <algorithm>
+
 #include "api/zookeeper/path.h"
 #include "api/zookeeper/request.h"
 #include "base/core/assert.h"
@@ -111,19 +113,21 @@ Watches::Usage Watches::usage_of(std::uint64_t watcher) const {
   return {held->second.paths.size(), held->second.bytes};
 }
 
-void Watches::visit(std::uint64_t watcher, std::string_view prefix, Visitor visit) const {
+void Watches::visit(std::uint64_t watcher, std::string_view prefix, Visitor visit,
+                    std::string_view from) const {
+  from = std::max(from, prefix);
   if (watcher != 0) {
     const auto held = by_watcher_.find(watcher);
     if (held == by_watcher_.end()) return;
     const auto& paths = held->second.paths;
-    for (auto at = paths.lower_bound(prefix); at != paths.end() && at->starts_with(prefix); ++at) {
+    for (auto at = paths.lower_bound(from); at != paths.end() && at->starts_with(prefix); ++at) {
       const std::uint8_t kinds = by_path_.find(*at)->second.at(watcher);
       if (kinds != 0 && !visit(*at, watcher, kinds)) return;
     }
     return;
   }
-  for (auto at = by_path_.lower_bound(prefix);
-       at != by_path_.end() && at->first.starts_with(prefix); ++at) {
+  for (auto at = by_path_.lower_bound(from); at != by_path_.end() && at->first.starts_with(prefix);
+       ++at) {
     for (const auto& [one, kinds] : at->second) {
       if (kinds != 0 && !visit(at->first, one, kinds)) return;
     }

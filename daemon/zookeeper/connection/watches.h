@@ -52,8 +52,10 @@ class Watches {
 
   using Visitor =
       FunctionRef<bool(std::string_view path, std::uint64_t watcher, std::uint8_t kinds)>;
-  /// In the order of paths, until the visitor returns false. `watcher`: 0 = all.
-  void visit(std::uint64_t watcher, std::string_view prefix, Visitor visit) const;
+  /// In the order of paths, until the visitor returns false. `watcher`: 0 = all. Paths before
+  /// `from` are left out.
+  void visit(std::uint64_t watcher, std::string_view prefix, Visitor visit,
+             std::string_view from = {}) const;
   std::size_t size() const { return size_; }
   std::size_t paths() const { return by_path_.size(); }
   std::size_t watchers() const { return by_watcher_.size(); }

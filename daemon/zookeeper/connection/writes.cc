@@ -93,7 +93,9 @@ void Connection::answer_write(const Effect& effect, bool ends_batch) {
   }
   reply.end(write.opcode == OpCode::multi ? Code::ok : effect.code);
   count_reply();
-  host_.note_write(host_.now() - write.began);
+  activity_.write_latency = host_.now() - write.began;
+  activity_.write_latencies.add(activity_.write_latency);
+  host_.note_write(activity_.write_latency);
   finish_audit(std::move(write.audit), effect.code, effect.code == Code::ok ? effect.zxid : 0);
   batch_bytes_ -= write.bytes;
   batch_rows_ -= write.rows;

@@ -8,13 +8,15 @@
 
 #include "api/zookeeper/subject.h"
 #include "base/run/sharing/client_account.h"
-#include "daemon/zookeeper/server/port.h"
+#include "daemon/zookeeper/server/port_group.h"
 
 namespace conclave::daemon::zookeeper {
 namespace {
 
 /// After so many bytes, the other connections may send.
 constexpr std::size_t burst_bytes_max = 256 << 10;
+/// A shorter response to a four-letter word is sent in one piece, because kazoo reads only once.
+constexpr std::size_t word_burst_bytes = 32 << 10;
 /// The kernel would otherwise take megabytes for each client that does not read. No budget counts
 /// them, and when the host's TCP memory runs out, all its connections suffer.
 constexpr int kernel_unsent_bytes_max = 128 << 10;
@@ -24,7 +26,7 @@ constexpr int kernel_unsent_bytes_max = 128 << 10;
 ClientSocket::ClientSocket(Port& port, int descriptor, const std::string& address,
                            std::uint16_t client_port, const ListenerTls* tls)
     : port_(port),
-      transport_(*port.readiness_, descriptor, tls),
+      transport_(*port.readiness_, descriptor, tls, tls == port.group().setting().optional_tls),
       place_(address,
              static_cast<std::uint32_t>(port.connections_.options().connections_per_client_max),
              api::ClientPool::zookeeper),
@@ -107,9 +109,10 @@ void ClientSocket::respond_to_word() {
     continue_response(self->port_, self->response_, [weak](std::string part) {
       const auto socket = weak.lock();
       if (!socket || socket->is_closed_) return;
-      socket->sending_ = std::move(part);
-      socket->sent_ = 0;
-      socket->write();
+      socket->sending_.erase(0, std::exchange(socket->sent_, 0)).append(part);
+      const bool is_due =
+          socket->response_->is_complete || socket->sending_.size() >= word_burst_bytes;
+      is_due ? socket->write() : socket->respond_to_word();
     });
   };
   if (!response_->has_begun && port_.host_.try_turn(response_->client)) return respond();

@@ -63,7 +63,7 @@ Port::Port(PortGroup& group, AccessContext& context)
       changes_(group.parts().changes, loop_,
                [this](const ChangeSet& changes) { connections_.publish(changes); }),
       host_(
-          context, group.parts().timers, group.parts().large_reads,
+          context, group.parts().timers, group.parts().large_reads, group.setting().kerberos,
           &loop_ == &group.parts().main ? ServerHost::PublishUntil()
                                         : std::bind_front(&Port::publish_until, this),
           [this] { connections_.run(); },

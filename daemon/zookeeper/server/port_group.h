@@ -21,6 +21,8 @@ struct PortSetting {
   std::int64_t port = 0;  ///< A port is off unless its number is positive.
   std::int64_t tls_port = 0;
   std::function<Ensemble()> ensemble;  ///< Main thread.
+  KerberosSetting kerberos = {};
+  const ListenerTls* optional_tls = nullptr;  ///< A listener with this TLS also accepts plaintext.
 };
 
 class PortGroup {

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <iterator>
 #include <utility>
@@ -15,8 +16,6 @@
 
 namespace conclave::daemon::zookeeper {
 namespace {
-
-constexpr std::size_t response_part_bytes = 32 << 10;
 
 /// Since Linux 6.2 the directory's size is the count, which saves a listing.
 std::size_t open_descriptors() {
@@ -30,8 +29,10 @@ std::size_t open_descriptors() {
 
 std::int64_t whole_ms(Nanos time) { return time / std::chrono::milliseconds(1); }
 
+/// Tools parse the date. The build is reproducible, so it has none of its own.
 std::string version_text() {
-  return fmt::format("{}-conclave-{}", protocol_version, conclave_version);
+  return fmt::format("{}-conclave-{}, built on 01/01/1970 00:00 GMT", protocol_version,
+                     conclave_version);
 }
 
 double mean_latency_ms(const PortFacts& facts) {
@@ -45,13 +46,8 @@ void add_facts(PortFacts& facts, Port& port) {
   facts.traffic.writes += connections.traffic().writes;
   facts.traffic.replies += connections.traffic().replies;
   facts.traffic.events += connections.traffic().events;
-  if (const ServerHost::Latencies& more = port.host().write_latencies(); more.count > 0) {
-    ServerHost::Latencies& all = facts.latencies;
-    all = {.count = all.count + more.count,
-           .sum = all.sum + more.sum,
-           .min = all.count == 0 ? more.min : std::min(all.min, more.min),
-           .max = std::max(all.max, more.max)};
-  }
+  facts.latencies.add(port.host().write_latencies());
+  facts.connections += connections.all().size();
   facts.sockets += port.sockets().size();
   for (const auto& [id, connection] : connections.all())
     facts.pending_writes += connection->pending_writes();
@@ -60,29 +56,9 @@ void add_facts(PortFacts& facts, Port& port) {
   facts.watched_paths += connections.watches().paths();
 }
 
-/// Appends the lines of the next sockets. Returns true after the last.
-bool append_client_lines(std::string& text, Port& port, WordProgress& progress,
-                         bool with_sessions) {
-  const auto& sockets = port.sockets();
-  for (auto at = sockets.upper_bound(progress.listed_until); at != sockets.end(); ++at) {
-    if (text.size() >= response_part_bytes) return false;
-    const ClientSocket* const socket = progress.listed_until = at->first;
-    const Connection* const one = socket->connection();
-    if (one == nullptr) continue;
-    const std::string& ip = socket->address();
-    text += fmt::format(" /{}:{}[1](queued={},recved={},sent={}",
-                        ip.contains(':') ? "[" + ip + "]" : ip, socket->client_port(),
-                        one->pending_writes(), one->received(), one->sent());
-    if (with_sessions && one->session() != 0) {
-      text += fmt::format(",sid={:#x},to={},age={}", one->session(), whole_ms(one->timeout()),
-                          whole_ms(port.host().now() - socket->accepted_at()));
-    }
-    text += ")\n";
-  }
-  return true;
+std::string version_line(Port&, const PortFacts&) {
+  return "Zookeeper version: " + version_text() + "\n";
 }
-
-std::string version_line() { return "Zookeeper version: " + version_text() + "\n"; }
 
 std::string status(Port& port, const PortFacts& facts) {
   const Traffic& traffic = facts.traffic;
@@ -125,6 +101,7 @@ std::string monitor(Port& port, const PortFacts& facts) {
   add("uptime", whole_ms(port.uptime()));
   if (ensemble.mode == "leader") {
     add("followers", ensemble.followers);
+    add("learners", ensemble.followers);  // Its name since ZooKeeper 3.6.
     add("synced_followers", ensemble.synced_followers);
   }
   return text;
@@ -147,52 +124,88 @@ std::string watch_counts(Port&, const PortFacts& facts) {
                      facts.watched_paths, facts.watches);
 }
 
+using Text = std::string (*)(Port& port, const PortFacts& facts);
+using Listing = bool (*)(std::string& text, Port& port, WordProgress& progress);
+
+/// A part of a response. It has one of the two functions, or none after the last part.
+struct Section {
+  constexpr Section() = default;
+  constexpr explicit(false) Section(Text whole) : text(whole) {}
+  constexpr explicit(false) Section(Listing lines, bool is_of_loop = false)
+      : list(lines), is_on_each_loop(is_of_loop) {}
+
+  Text text = nullptr;
+  Listing list = nullptr;
+  bool is_on_each_loop = false;
+};
+
+constexpr Section of_each_loop(Listing lines) { return {lines, true}; }
+
+std::string empty_line(Port&, const PortFacts&) { return "\n"; }
+std::string clients_heading(Port&, const PortFacts&) { return "Clients:\n"; }
+std::string liveness(Port&, const PortFacts&) { return "imok"; }
+std::string writability(Port& port, const PortFacts&) {
+  return port.host().is_serving() ? "rw" : "null";
+}
+
+std::string environment(Port&, const PortFacts&) {
+  return "Environment:\nzookeeper.version=" + version_text() + "\n";
+}
+
+std::string sessions_heading(Port& port, const PortFacts&) {
+  return fmt::format("SessionTracker dump:\nGlobal Sessions({}):\n",
+                     port.host().summary().sessions);
+}
+
+std::string ephemerals_heading(Port&, const PortFacts& facts) {
+  return fmt::format("ephemeral nodes dump:\nSessions with Ephemerals ({}):\n",
+                     facts.sessions_with_nodes);
+}
+
+std::string endpoints_heading(Port&, const PortFacts& facts) {
+  return fmt::format("Connections dump:\nConnections Sets (1)/({}):\n", facts.connections);
+}
+
 struct Word {
   std::string_view name;
-  std::string (*answer)(
-      Port& port, const PortFacts& facts);  ///< nullptr if only ZooKeeper implements the word.
+  std::array<Section, 6> sections = {};  ///< None if only ZooKeeper implements the word.
   bool needs_quorum = true;
-  bool is_public = false;
-  /// If set, this and a line for each connection precede the answer.
-  std::string (*heading)() = nullptr;
+  bool is_public = false;  ///< It has one text, which needs no facts.
 };
 
 constexpr Word words[] = {
-    {"ruok", [](Port&, const PortFacts&) { return std::string("imok"); }, false, true},
-    {"isro",
-     [](Port& port, const PortFacts&) {
-       return std::string(port.host().is_serving() ? "rw" : "null");
-     },
-     false, true},
-    {"srvr",
-     [](Port& port, const PortFacts& facts) { return version_line() + status(port, facts); }},
-    {"stat", status, true, false, [] { return version_line() + "Clients:\n"; }},
-    {"mntr", monitor},
-    {"conf", configuration, false},
-    {"envi",
-     [](Port&, const PortFacts&) {
-       return "Environment:\nzookeeper.version=" + version_text() + "\n";
-     },
-     false},
-    {"cons", [](Port&, const PortFacts&) { return std::string(); }, true, false,
-     [] { return std::string(); }},
-    {"wchs", watch_counts},
-    {"crst", nullptr},
-    {"dirs", nullptr},
-    {"dump", nullptr},
-    {"gtmk", nullptr},
-    {"hash", nullptr},
-    {"srst", nullptr},
-    {"stmk", nullptr},
-    {"wchc", nullptr},
-    {"wchp", nullptr},
+    {"ruok", {liveness}, false, true},
+    {"isro", {writability}, false, true},
+    {"envi", {environment}, false, true},
+    {"srvr", {version_line, status}},
+    {"stat", {version_line, clients_heading, of_each_loop(list_sockets), empty_line, status}},
+    {"mntr", {monitor}},
+    {"conf", {configuration}, false},
+    {"cons", {of_each_loop(list_connections), empty_line}},
+    {"dump",
+     {sessions_heading, list_sessions, ephemerals_heading, list_ephemerals, endpoints_heading,
+      of_each_loop(list_endpoints)}},
+    {"wchs", {watch_counts}},
+    {"wchc", {of_each_loop(list_watches_by_session), empty_line}},
+    {"wchp", {of_each_loop(list_watches_by_path), empty_line}},
+    {"crst"},
+    {"dirs"},
+    {"gtmk"},
+    {"hash"},
+    {"srst"},
+    {"stmk"},
 };
+
+bool has_section(const Word& word, std::size_t number) {
+  return number < word.sections.size() &&
+         (word.sections[number].text != nullptr || word.sections[number].list != nullptr);
+}
 
 const Word* find_word(std::string_view name) { return std::ranges::find(words, name, &Word::name); }
 
 /// "" if the client gets an answer.
 std::string refusal_of(Port& port, const Client& client, const Word& word) {
-  if (word.answer == nullptr)
+  if (!has_section(word, 0))
     return fmt::format("{} is not executed because it is not in the whitelist.\n", word.name);
   if (const auto permissions = word.is_public ? nullptr : port.host().permissions_of(client);
       permissions != nullptr && !permissions->allow_monitoring()) {
@@ -204,15 +217,34 @@ std::string refusal_of(Port& port, const Client& client, const Word& word) {
   return "";
 }
 
-/// Takes one step on the loop of `port`, and returns the lines that it has listed.
-std::string visit_port(Port& port, const Word& word, WordProgress& progress) {
-  std::string lines;
-  if (word.heading != nullptr && !append_client_lines(lines, port, progress, word.name == "cons"))
-    return lines;
-  add_facts(progress.facts, port);
-  progress.listed_until = nullptr;
-  ++progress.port;
-  return lines;
+/// Takes one step on the loop of `port`, and returns its text. Texts follow each other in one step.
+std::string take_word_step(Port& port, const Word& word, WordProgress& progress) {
+  std::string text;
+  if (const Section& section = word.sections[progress.section]; section.list != nullptr) {
+    if (!section.list(text, port, progress)) return text;
+    progress.cursor = {};
+    if (section.is_on_each_loop && ++progress.port < port.group().ports().size()) return text;
+    progress.port = 0;
+    ++progress.section;
+  }
+  while (has_section(word, progress.section) && word.sections[progress.section].text != nullptr)
+    text += word.sections[progress.section++].text(port, progress.facts);
+  return text;
+}
+
+/// Visits the loops from that number on, and then the main loop, where `done` runs.
+void gather_facts(PortGroup* group, std::size_t number, PortFacts facts,
+                  std::function<void(const PortFacts&)> done) {
+  Port* const port = number < group->ports().size() ? group->ports()[number].get() : nullptr;
+  auto step = [group, number, port, facts, done = std::move(done)]() mutable {
+    if (port == nullptr) {
+      facts.ensemble = group->setting().ensemble();
+      return done(facts);
+    }
+    add_facts(facts, *port);
+    gather_facts(group, number + 1, facts, std::move(done));
+  };
+  (port != nullptr ? port->loop() : group->parts().main).post(std::move(step));
 }
 
 }  // namespace
@@ -224,32 +256,34 @@ bool is_health_check(std::string_view word) { return find_word(word)->is_public;
 void continue_response(Port& port, const std::shared_ptr<WordResponse>& response,
                        const std::function<void(std::string)>& send) {
   const Word* const word = find_word(response->word);
-  std::string heading;
-  if (!std::exchange(response->has_begun, true)) {
-    const std::string refusal = refusal_of(port, response->client, *word);
-    response->is_complete = !refusal.empty() || word->is_public;
-    if (response->is_complete) return send(refusal.empty() ? word->answer(port, {}) : refusal);
-    if (word->heading != nullptr) heading = word->heading();
-  }
-  // A part comes from each loop of the port in turn, and the last one from the main loop.
-  const PortGroup& group = port.group();
-  const std::size_t number = response->progress.port;
-  Port* const next = number < group.ports().size() ? group.ports()[number].get() : nullptr;
-  auto step = [home = &port, next, word, heading, send, progress = response->progress,
-               weak = std::weak_ptr(response)]() mutable {
-    std::string part = heading + (next != nullptr ? visit_port(*next, *word, progress) : "");
-    if (next == nullptr) progress.facts.ensemble = home->group().setting().ensemble();
-    home->loop().post([home, next, word, send, progress, weak, part = std::move(part)]() mutable {
-      const auto waiting = weak.lock();
-      if (waiting == nullptr) return;
-      waiting->progress = progress;
-      waiting->is_complete = next == nullptr;
-      if (waiting->is_complete)
-        part += (word->heading != nullptr ? "\n" : "") + word->answer(*home, progress.facts);
-      send(std::move(part));
-    });
+  // Any loop. The response itself is touched only on its own.
+  const auto finish = [home = &port, word, send, weak = std::weak_ptr(response)](
+                          WordProgress progress, std::string part) {
+    home->loop().post(
+        [word, send, weak, progress = std::move(progress), part = std::move(part)]() mutable {
+          const auto waiting = weak.lock();
+          if (waiting == nullptr) return;
+          waiting->is_complete = !has_section(*word, progress.section);
+          waiting->progress = std::move(progress);
+          send(std::move(part));
+        });
   };
-  (next != nullptr ? next->loop() : group.parts().main).post(std::move(step));
+  if (std::exchange(response->has_begun, true)) {
+    const bool is_of_loop = word->sections[response->progress.section].is_on_each_loop;
+    Port* const next = is_of_loop ? port.group().ports()[response->progress.port].get() : &port;
+    return next->loop().post([next, word, finish, progress = response->progress]() mutable {
+      std::string part = take_word_step(*next, *word, progress);
+      finish(std::move(progress), std::move(part));
+    });
+  }
+  const std::string refusal = refusal_of(port, response->client, *word);
+  response->is_complete = !refusal.empty() || word->is_public;
+  if (response->is_complete)
+    return send(refusal.empty() ? word->sections[0].text(port, {}) : refusal);
+  const Client client = Client::at(response->client.address, response->client.certificate);
+  gather_facts(&port.group(), 0, {}, [client, finish](const PortFacts& facts) {
+    finish({.client = client, .facts = facts}, "");
+  });
 }
 
 }  // namespace conclave::daemon::zookeeper

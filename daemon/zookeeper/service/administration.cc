@@ -12,6 +12,9 @@
 #include "daemon/request/path.h"
 #include "daemon/request/write.h"
 #include "daemon/tables/acl.h"
+#include "daemon/tables/key.h"
+#include "daemon/tables/row.h"
+#include "daemon/tables/zookeeper/clients.h"
 
 namespace conclave::daemon::zookeeper {
 namespace {
@@ -30,7 +33,7 @@ Task<Result<Outcome>> commit_zookeeper(AccessContext* context, const Requester* 
                 {.is_authorized = true});
 }
 
-/// "" for the schemes that have no password.
+/// "" without a password.
 Result<std::string> secret_of_identity(std::string_view name, const std::string& password) {
   const std::size_t colon = name.find(':');
   const std::string_view scheme = name.substr(0, colon);
@@ -46,12 +49,10 @@ Result<std::string> secret_of_identity(std::string_view name, const std::string&
   if (const std::size_t space = id.find(", ");
       scheme == "x509" && space != id.npos && space > 0 && id[space - 1] != '\\')
     return refuse("write the subject as `whoami` shows it, without spaces between its parts");
-  if (has_password == password.empty()) {
-    return refuse(in_quotes(name) +
-                  (has_password ? " needs a password" : " cannot have a password"));
-  }
+  if (password.empty()) return "";
+  if (!has_password) return refuse(in_quotes(name) + " cannot have a password");
+  CONCLAVE_TRY(check_hash(scheme == "digest" ? "SHA1" : "MD5"));
   if (scheme == "digest") return digest_id(id + ":" + password);
-  if (scheme != "sasl") return "";
   // Clients disagree on how other characters are hashed.
   const auto is_ascii = [](char c) { return static_cast<unsigned char>(c) < 0x80; };
   if (!std::ranges::all_of(id + password, is_ascii))
@@ -63,7 +64,19 @@ Result<ZkSetIdentity> plan_identity(const AccessContext& context, std::string na
                                     const IdentityRequest& request) {
   CONCLAVE_TRY_ASSIGN(std::string secret, secret_of_identity(name, request.password));
   const std::string accessor_id = to_lower_ascii(request.accessor_id);
-  if (accessor_id.empty() && !name.starts_with("sasl:"))
+  const bool is_sasl = name.starts_with("sasl:");
+  if (accessor_id.empty() && is_sasl && secret.empty())
+    return refuse(in_quotes(name) + " needs a password, or the AccessorID of a token");
+  if (const auto row = read_row<IdentityRow>(whole_state(context).rows(), identity_key(name));
+      row && secret.empty()) {
+    const auto kept = context.seal->reveal_text(row->secret);
+    if (!kept)
+      return refuse(in_quotes(name) + " needs its password again, which cannot be unsealed");
+    secret = *kept;
+  }
+  if (name.starts_with("digest:") && secret.empty())
+    return refuse(in_quotes(name) + " needs a password");
+  if (accessor_id.empty() && !is_sasl)
     return refuse(in_quotes(name) + " has no effect without the AccessorID of a token");
   if (!accessor_id.empty() &&
       (!is_uuid(accessor_id) || !find_acl_token(whole_state(context).rows(), accessor_id))) {

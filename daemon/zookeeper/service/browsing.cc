@@ -13,6 +13,7 @@
 #include "daemon/tables/acl.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/zookeeper/clients.h"
+#include "daemon/zookeeper/service/permissions.h"
 
 namespace conclave::daemon::zookeeper {
 namespace {
@@ -44,20 +45,31 @@ SessionReport report_session(const SessionRow& row) {
   return {session_text(row.id), row.timeout_ms, row.server, row.client, row.ephemerals};
 }
 
-std::vector<IdentityReport> report_identities(const AccessContext& context, const ReadRows& rows) {
-  std::vector<IdentityReport> reports;
-  visit_identities(rows, "", [&](const IdentityRow& row) {
-    IdentityReport& report = reports.emplace_back(IdentityReport{row.name, row.accessor_id});
-    if (context.seal != nullptr && !context.seal->reveal_text(row.secret)) {
-      report.problem = "its password was sealed with another seal.key: set it again";
-    } else if (context.settings->acl.enabled && !row.accessor_id.empty()) {
-      const auto token = find_acl_token(rows, row.accessor_id);
-      if (!token || !is_live(rows, *token, context.clock.wall_now()))
-        report.problem = "its token has expired or was deleted";
-    }
-    return true;
-  });
-  return reports;
+/// "" if it works.
+std::string why_broken(const AccessContext& context, const ReadRows& rows, const IdentityRow& row) {
+  if (context.seal != nullptr && !context.seal->reveal_text(row.secret))
+    return "its password was sealed with another seal.key: set it again";
+  if (!context.settings->acl.enabled || row.accessor_id.empty()) return "";
+  const auto token = find_acl_token(rows, row.accessor_id);
+  const bool works = token && is_live(rows, *token, context.clock.wall_now());
+  return works ? "" : "its token has expired or was deleted";
+}
+
+/// "" if a client with only that identity may use a node, or monitor.
+std::string why_unpermitted(const AccessContext& context, const ReadRows& rows,
+                            const IdentityRow& row) {
+  const GrantSettings settings = context.settings->grant_settings();
+  if (!settings.enabled) return "";
+  const Nanos now = context.clock.wall_now();
+  const bool has_token = !row.accessor_id.empty();
+  const auto grant = has_token ? grant_of_accessor(rows, row.accessor_id, settings, now)
+                               : grant_of(rows, "", settings, now);
+  if (grant) {
+    const GrantedPermissions granted({*grant}, context.clock);
+    if (granted.allow_any_node() || (has_token && granted.allow_monitoring())) return "";
+  }
+  return has_token ? "its token has no `znode` permission"
+                   : "it has no token, and so no permission: set one with -accessor-id";
 }
 
 Result<void> check_operator(AccessContext& context, const Requester& requester) {
@@ -91,8 +103,15 @@ TreeReport status_of_tree(const AccessContext& context, std::vector<PortReport> 
     server.tls_address = port->tls_address;
     report.is_enabled = true;
   }
-  for (const IdentityReport& identity : report_identities(context, snapshot.rows()))
-    report.broken_identities += identity.problem.empty() ? 0 : 1;
+  visit_identities(snapshot.rows(), "", [&](const IdentityRow& row) {
+    if (row.name.starts_with("sasl:")) ++report.sasl_users;
+    if (!why_broken(context, snapshot.rows(), row).empty()) {
+      ++report.broken_identities;
+    } else if (!why_unpermitted(context, snapshot.rows(), row).empty()) {
+      ++report.unpermitted_identities;
+    }
+    return true;
+  });
   report.is_in_use = report.is_enabled || summary.nodes > std::size(system_paths) ||
                      summary.sessions > 0 || summary.is_importing;
   return report;
@@ -232,7 +251,15 @@ Result<std::optional<SessionReport>> browse_session(AccessContext& context,
 Result<std::vector<IdentityReport>> list_identities(AccessContext& context,
                                                     const Requester& requester) {
   CONCLAVE_TRY(check_permission(context, requester, api::Resource::acl, api::Level::read));
-  return report_identities(context, whole_state(context).rows());
+  const ReadSnapshot snapshot = whole_state(context);
+  std::vector<IdentityReport> reports;
+  visit_identities(snapshot.rows(), "", [&](const IdentityRow& row) {
+    std::string problem = why_broken(context, snapshot.rows(), row);
+    if (problem.empty()) problem = why_unpermitted(context, snapshot.rows(), row);
+    reports.push_back({row.name, row.accessor_id, std::move(problem)});
+    return true;
+  });
+  return reports;
 }
 
 }  // namespace conclave::daemon::zookeeper

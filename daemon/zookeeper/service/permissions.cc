@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/zookeeper/identities.h"
 #include "api/zookeeper/passwords.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/row.h"
@@ -14,13 +15,15 @@ namespace {
 std::vector<std::string> bound_tokens(const ReadRows& rows, const Client& client,
                                       const Seal& seal) {
   std::vector<std::string> found;
-  for (const auto& [scheme, id] : client.credentials.ids) {
-    const bool is_digest = scheme == "digest";
-    const std::string name = scheme + ":" + (is_digest ? id.substr(0, id.find(':')) : id);
-    const auto row =
-        scheme == "ip" ? std::nullopt : read_row<IdentityRow>(rows, identity_key(name));
-    if (row && (!is_digest || are_equal_secrets(seal.reveal_text(row->secret).value_or(""), id)))
-      found.push_back(row->accessor_id);
+  const auto is_proved = [&](const IdentityRow& row) {
+    const std::string secret = seal.reveal_text(row.secret).value_or("");
+    return std::ranges::any_of(
+        client.digests, [&](const std::string& one) { return are_equal_secrets(secret, one); });
+  };
+  for (const AuthId& id : client.credentials.ids) {
+    if (id.scheme == "ip") continue;
+    const auto row = read_row<IdentityRow>(rows, identity_key(identity_name(id)));
+    if (row && (id.scheme != "digest" || is_proved(*row))) found.push_back(row->accessor_id);
   }
   constexpr std::string_view network = "ip:";
   visit_identities(rows, network, [&](const IdentityRow& row) {

@@ -12,6 +12,7 @@
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/contact.h"
 #include "daemon/request/path.h"
+#include "daemon/request/port_clients.h"
 #include "daemon/request/slow_requests.h"
 #include "daemon/request/write.h"
 #include "daemon/tables/row.h"
@@ -81,13 +82,15 @@ Task<void> await_renewal(LeaderTimers* timers, std::uint64_t session, Host::Done
 }  // namespace
 
 ServerHost::ServerHost(AccessContext& context, LeaderTimers& timers, LargeReads& large_reads,
-                       PublishUntil publish_until, std::function<void()> run, Warn warn)
+                       const KerberosSetting& kerberos, PublishUntil publish_until,
+                       std::function<void()> run, Warn warn)
     : context_(context),
       timers_(timers),
       large_reads_(large_reads),
       publish_until_(std::move(publish_until)),
       run_(std::move(run)),
       warn_(std::move(warn)),
+      tickets_(context.loop, kerberos),
       write_time_(context.metrics.histogram("conclave.zookeeper.write_time",
                                             "Time from a ZooKeeper write to its reply")) {
   for (std::size_t i = 0; i < drops_.size(); ++i) {
@@ -159,7 +162,21 @@ std::unique_ptr<const Permissions> ServerHost::permissions_of(const Client& clie
 std::optional<std::string> ServerHost::sasl_secret_of(std::string_view user) {
   const auto row = read_row<IdentityRow>(whole_state(context_).rows(),
                                          identity_key("sasl:" + std::string(user)));
-  return row ? context_.seal->reveal_text(row->secret) : std::nullopt;
+  if (!row || row->secret.empty()) return std::nullopt;
+  return context_.seal->reveal_text(row->secret);
+}
+
+void ServerHost::accept_ticket(std::string_view ticket, Done<std::shared_ptr<KerberosLogin>> done) {
+  tickets_.check(std::string(ticket), std::move(done));
+}
+
+void ServerHost::note_credentials(Client& client) {
+  PortClient listed{PortClient::Port::zookeeper, client.address, client.token};
+  for (const auto& [scheme, id] : client.credentials.ids) {
+    if (scheme != "ip" && scheme != "digest") listed.ids.emplace_back(scheme, id);
+  }
+  for (const std::string& id : client.digests) listed.ids.emplace_back("digest", id);
+  client.listing = hold_port_client(std::move(listed));
 }
 
 Admission ServerHost::admit(const Client& client, const Request& request) {
@@ -186,9 +203,7 @@ Admission ServerHost::admit(const Client& client, const Request& request) {
 
 void ServerHost::note_write(Nanos latency) {
   write_time_.observe(latency);
-  latencies_.min = latencies_.count++ == 0 ? latency : std::min(latencies_.min, latency);
-  latencies_.max = std::max(latencies_.max, latency);
-  latencies_.sum += latency;
+  latencies_.add(latency);
 }
 
 void ServerHost::note_drop(const Client& client, Drop why, std::string_view sentence) {

@@ -14,19 +14,15 @@
 #include "daemon/expiry/leader_timers.h"
 #include "daemon/request/context.h"
 #include "daemon/request/large_reads.h"
+#include "daemon/zookeeper/connection/connection.h"
 #include "daemon/zookeeper/connection/host.h"
+#include "daemon/zookeeper/service/kerberos.h"
 #include "daemon/zookeeper/service/permissions.h"
 
 namespace conclave::daemon::zookeeper {
 
 class ServerHost final : public Host {
  public:
-  struct Latencies {
-    std::uint64_t count = 0;
-    Nanos sum{};
-    Nanos min{};
-    Nanos max{};
-  };
   /// Gives the connections all changes that the snapshot shows.
   using PublishUntil = std::function<void(const ReadSnapshot& state)>;
   using Warn = std::function<void(const Client& client, std::string_view sentence)>;
@@ -34,7 +30,8 @@ class ServerHost final : public Host {
   /// `publish_until` is nullptr on the main loop, where no snapshot is ever ahead of the
   /// connections. `run` is what run_soon() asks for.
   ServerHost(AccessContext& context, LeaderTimers& timers, LargeReads& large_reads,
-             PublishUntil publish_until, std::function<void()> run, Warn warn);
+             const KerberosSetting& kerberos, PublishUntil publish_until, std::function<void()> run,
+             Warn warn);
 
   /// Call it after the context's settings have changed.
   void reconfigure() { grants_.forget(); }
@@ -46,6 +43,7 @@ class ServerHost final : public Host {
   /// Charges the flow with the time until the loop's current handler ends. It does not wait.
   void charge(Flow flow);
   const Latencies& write_latencies() const { return latencies_; }
+  Nanos wall_now() const { return context_.clock.wall_now(); }
 
   Nanos now() const override { return context_.clock.boot_now(); }
   std::string random_bytes(std::size_t size) override;
@@ -57,6 +55,8 @@ class ServerHost final : public Host {
   bool is_cut_off() const override;
   std::unique_ptr<const Permissions> permissions_of(const Client& client) override;
   std::optional<std::string> sasl_secret_of(std::string_view user) override;
+  void accept_ticket(std::string_view ticket, Done<std::shared_ptr<KerberosLogin>> done) override;
+  void note_credentials(Client& client) override;
   Admission admit(const Client& client, const Request& request) override;
   void note_write(Nanos latency) override;
   void note_drop(const Client& client, Drop why, std::string_view sentence) override;
@@ -80,6 +80,7 @@ class ServerHost final : public Host {
   std::optional<ReadSnapshot> published_;  ///< Only inside at_published_state().
   const std::function<void()> run_;
   const Warn warn_;
+  TicketChecks tickets_;
   GrantFinder grants_;
   Latencies latencies_;
   Histogram& write_time_;

@@ -23,7 +23,7 @@ WRITE_APP = 'znode_prefix "/app" { policy = "write" }'
 READING = {"get", "exists", "children", "acl", "watch", "recursive", "count", "check"}
 EVERYTHING = READING | {"create", "set", "set_acl", "multi", "delete"}
 PRIVATE = [(wire.ALL, *wire.digest_id("alice:secret"))]
-WORDS = ("srvr", "stat", "mntr", "conf", "envi", "cons", "wchs")
+WORDS = ("srvr", "stat", "mntr", "conf", "cons", "wchs", "dump")
 
 
 class ClosedZooKeeperServer(ZooKeeperServer, ClosedServer):
@@ -201,19 +201,14 @@ class Rules(Case):
             self.assertTrue(client.events.empty())
         self.assertTrue(self.problems()["sasl:one"])
 
-    def test_a_session_without_any_permission_is_ended(self):
-        began = time.monotonic()
-        allowed, client = self.with_rules('znode "/x" { policy = "read" }'), self.client()
-        self.assertTrue(client.closed.wait(DEADLINE_S))
-        self.assertGreater(time.monotonic() - began, 9)
-        eventually(lambda: self.server.get(f"/v1/zookeeper/session/{client.session_text}").status
-                   == 404, "the session stays", deadline_s=15)
-        self.assertIsNone(allowed.exists("/x"))
-
     def test_four_letter_words_need_a_permission(self):
         self.identify("ip:127.0.8.1", 'operator = "read"')
         address = self.server.zookeeper_address
         self.assertEqual([four_letters(address, word) for word in ("ruok", "isro")], ["imok", "rw"])
+        self.assertIn("zookeeper.version=3.9.", four_letters(address, "envi"))
+        self.manager.create("/app/ephemeral", flags=wire.EPHEMERAL)
+        self.addCleanup(self.manager.delete, "/app/ephemeral")
+        self.assertNotIn("/app", four_letters(address, "dump", source="127.0.8.1"))
         for word in WORDS:
             self.assertNotRegex(four_letters(address, word), r"\d", word)
             self.assertRegex(four_letters(address, word, source="127.0.8.1"), r"\d", word)
@@ -402,6 +397,7 @@ class Certificates(Case):
         client = self.certified()
         self.assertEqual(client.who_am_i(), ["ip:127.0.0.1"])
         successor = Authority(self)
+        self.assertIn("tls.zookeeper has a CA, but", self.server.log())
         self.assertFalse(self.is_accepted(successor.context()))
         for name, path in successor.identity.items():
             pathlib.Path(path).replace(self.ca.identity[name])

@@ -31,7 +31,7 @@ TEST_F(ConnectionTest, without_space_creates_fail_and_deletes_of_the_same_batch_
   send(*client, 3, OpCode::remove, with_number("/old", -1));
   take_proposal().done(fail(ErrorCode::failed, Reason::no_space, ""));
   settle();
-  EXPECT_EQ(received(*client), (Replies{{1}, {2, Code::quota_exceeded}, {3}}));
+  EXPECT_EQ(received(*client), (Replies{{1}, {2, over_limit}, {3}}));
   EXPECT_FALSE(exists("/old") || exists("/new"));
 }
 

@@ -20,6 +20,9 @@
 
 namespace conclave::daemon::zookeeper {
 
+/// SystemError, which clients get for Code::quota_exceeded.
+inline constexpr Code over_limit{-1};
+
 struct Received {
   std::int32_t xid = 0;
   Code code = Code::ok;

@@ -202,7 +202,7 @@ TEST_F(SharingTest, a_large_holder_gets_no_new_watch_and_is_read_request_by_requ
   demands = {.must_send_less = true, .has_too_many_watches = true};
   send(*client, 2, OpCode::exists, watching("/"));
   send(*client, 3, OpCode::exists, watching("/new"));
-  EXPECT_EQ(received(*client), (Frames{{1}, {2}, {3, Code::quota_exceeded}}));
+  EXPECT_EQ(received(*client), (Frames{{1}, {2}, {3, over_limit}}));
   has_turns = false;
   send(*client, 4, OpCode::exists, watching("/" + std::string(5000, 'p')));
   EXPECT_FALSE(client->wants_input());

@@ -48,6 +48,24 @@ TEST_F(TreeTest, nothing_expires_during_an_import) {
   EXPECT_FALSE(next_deadline_ms(rows));
 }
 
+TEST_F(TreeTest, an_empty_container_outlasts_a_restart_of_its_client) {
+  commit(SetFeatureLevel{bounded_steps_level});
+  const auto client = connect();
+  send(*client, 1, OpCode::create_container, creating("/a", 4));
+  send(*client, 2, OpCode::create_container, creating("/a/b", 4));
+  send(*client, 3, OpCode::create, creating("/a/b/e", 1));
+  send(*client, 4, OpCode::close_session);
+  settle();
+  const auto after = [this](int seconds) {
+    time += std::chrono::seconds(seconds);
+    commit(EndOverdue{});
+    return std::pair(exists("/a"), exists("/a/b"));
+  };
+  EXPECT_EQ(after(59), std::pair(true, true));
+  EXPECT_EQ(after(2), std::pair(true, false));
+  EXPECT_EQ(after(2), std::pair(false, false));
+}
+
 TEST_F(TreeTest, an_expiry_loses_against_a_resume) {
   const auto first = connect();
   send(*first, 1, OpCode::create, creating("/e", 1, "data"));
@@ -68,7 +86,7 @@ TEST_F(TreeTest, a_session_has_a_limit_of_ephemeral_nodes) {
   send(*client, 3, OpCode::remove, with_number("/a", -1));
   send(*client, 4, OpCode::create, creating("/b", 1));
   settle();
-  EXPECT_EQ(received(*client), (std::vector<Received>{{1}, {2, Code::quota_exceeded}, {3}, {4}}));
+  EXPECT_EQ(received(*client), (std::vector<Received>{{1}, {2, over_limit}, {3}, {4}}));
 }
 
 }  // namespace

@@ -1,9 +1,27 @@
 #include "cli/agent/config/subjects/subjects.h"
 
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/core/text.h"
+
 namespace conclave::cli::subjects {
 namespace {
 
 constexpr KeyRule zookeeper_keys[] = {
+    {"zookeeper.digest_algorithm", CONCLAVE_FIELD(zookeeper.digest_algorithm),
+     "hash in `digest` ACLs: SHA1, SHA-256 or SHA3-256; ZooKeeper's digestAlg", compared_if_set},
+    {"zookeeper.kerberos.keytab", CONCLAVE_FIELD(zookeeper.kerberos.keytab),
+     "file with the keys of this server; turns on Kerberos", per_node},
+    {"zookeeper.kerberos.principal", CONCLAVE_FIELD(zookeeper.kerberos.principal),
+     "principal of this server, such as zookeeper/HOST@REALM; by default any in the keytab",
+     per_node},
+    {"zookeeper.kerberos.remove_host", CONCLAVE_FIELD(zookeeper.kerberos.removes_host),
+     "leave the host out of identities of this server's realm", compared_if_set},
+    {"zookeeper.kerberos.remove_realm", CONCLAVE_FIELD(zookeeper.kerberos.removes_realm),
+     "leave this server's realm out of identities", compared_if_set},
     {"zookeeper.max_conns_per_client", CONCLAVE_FIELD(zookeeper.connections_per_client_max),
      "maximum connections from one address; 0 = no limit", Range{0, 1 << 30}},
     {"zookeeper.max_request_bytes", CONCLAVE_FIELD(zookeeper.request_bytes_max),
@@ -15,7 +33,50 @@ constexpr KeyRule zookeeper_keys[] = {
      Range{0, 1 << 30}},
     {"zookeeper.min_session_timeout", CONCLAVE_FIELD(zookeeper.session_timeout_min),
      "shortest session timeout that is granted", Range{1s}},
+    {"zookeeper.skip_acl", CONCLAVE_FIELD(zookeeper.skips_acl),
+     "let every client pass the ACLs of nodes; ZooKeeper's skipACL", compared_if_set},
+    {"zookeeper.super_users", CONCLAVE_FIELD(zookeeper.super_users),
+     "identities that pass the ACLs of nodes: sasl:USER, digest:USER:HASH or x509:SUBJECT", secret,
+     compared_if_set},
 };
+
+/// With the bytes of a hash.
+constexpr std::pair<std::string_view, std::size_t> digest_algorithms[] = {
+    {"SHA1", 20}, {"SHA-1", 20}, {"SHA-256", 32}, {"SHA3-256", 32}};
+
+bool is_super_user(std::string_view name, std::size_t hash_bytes) {
+  const std::string_view id = name.substr(name.find(':') + 1);
+  if (name.starts_with("sasl:")) return !id.empty();
+  if (name.starts_with("x509:")) return id.contains('=');
+  if (!name.starts_with("digest:") || !id.contains(':')) return false;
+  const auto hash = decode_base64(id.substr(id.find(':') + 1));
+  return hash && hash->size() == hash_bytes;
+}
+
+Result<void> check_zookeeper_logins(const Settings& settings, AgentConfig& config) {
+  const api::zookeeper::Options& options = config.zookeeper;
+  const auto* const digest = std::ranges::find_if(
+      digest_algorithms, [&](const auto& one) { return one.first == options.digest_algorithm; });
+  if (digest == std::end(digest_algorithms)) {
+    return refuse(settings.place_of("zookeeper.digest_algorithm") +
+                  " must be SHA1, SHA-256 or SHA3-256");
+  }
+  for (std::size_t i = 0; i < options.super_users.size(); ++i) {
+    if (is_super_user(options.super_users[i], digest->second)) continue;
+    // The entry may have a password by mistake, so the error does not quote it.
+    return refuse(settings.place_of("zookeeper.super_users") + ": entry " + std::to_string(i + 1) +
+                  " must be sasl:USER, x509:SUBJECT or digest:USER:HASH, where HASH is the " +
+                  options.digest_algorithm + " of USER:PASSWORD in base64");
+  }
+  const api::zookeeper::KerberosOptions& kerberos = options.kerberos;
+  if (kerberos.keytab.empty() && !kerberos.principal.empty()) {
+    return refuse(settings.place_of("zookeeper.kerberos.principal") +
+                  " needs zookeeper.kerberos.keytab");
+  }
+  if (options.skips_acl)
+    config.warnings.emplace_back("zookeeper.skip_acl is set, so the ACLs of nodes protect nothing");
+  return {};
+}
 
 Result<void> check_zookeeper_port(const Settings& settings, const AgentConfig& config,
                                   std::string_view path, std::int64_t port) {
@@ -38,6 +99,7 @@ Result<void> settle_zookeeper(Settings& settings, AgentConfig& config) {
     return refuse(settings.place_of("zookeeper.max_session_timeout") +
                   " must be between zookeeper.min_session_timeout and 24h");
   }
+  CONCLAVE_TRY(check_zookeeper_logins(settings, config));
   CONCLAVE_TRY(check_zookeeper_port(settings, config, "ports.zookeeper", config.ports.zookeeper));
   CONCLAVE_TRY(
       check_zookeeper_port(settings, config, "ports.zookeeper_tls", config.ports.zookeeper_tls));
@@ -58,6 +120,9 @@ Result<void> settle_zookeeper(Settings& settings, AgentConfig& config) {
   if (!tls.verify &&
       (settings.is_given("tls.zookeeper.ca_file") || settings.is_given("tls.zookeeper.ca_path"))) {
     config.unused_client_cas.emplace_back("tls.zookeeper");
+    config.warnings.emplace_back(
+        "tls.zookeeper has a CA, but without tls.zookeeper.verify_incoming clients need no "
+        "certificate, and get no x509 identity from one");
   }
   return {};
 }

@@ -25,18 +25,29 @@ Result<std::string> read_identity_password(const std::string& file, Terminal& te
   return password;
 }
 
+/// The routes of access control answer 401 while it is off.
+bool is_open_to_all(const AgentClient& client) {
+  const auto response = client.call("GET", "/v1/acl/token/self");
+  return response && response->status == 401;
+}
+
 Result<int> run_zookeeper_identity_set(const Invocation& call) {
   const std::string& name = call.arguments.front();
   api::zookeeper::IdentityRequest request{.accessor_id = call.flags.text("accessor-id")};
   if (const auto file = call.flags.value("password-file")) {
     CONCLAVE_TRY_ASSIGN(const auto password, read_identity_password(*file, call.terminal));
     request.password = password;
-  } else if (name.starts_with("sasl:") || name.starts_with("digest:")) {
+  } else if ((name.starts_with("sasl:") || name.starts_with("digest:")) &&
+             request.accessor_id.empty()) {
     return refuse(name + " needs -password-file");
   }
   CONCLAVE_TRY(call.client().expect_ok("PUT", "/v1/zookeeper/identity", {{"name", name}},
                                        api::to_json(request)));
   call.out << fmt::format("Set the identity {}.\n", printable(name));
+  if (name.starts_with("sasl:") && is_open_to_all(call.client())) {
+    call.err << "Warning: without access control, SASL users protect nothing against a client of "
+                "the HTTP port: it can replace their passwords. See `conclave cluster secure`.\n";
+  }
   return exit_ok;
 }
 
@@ -45,9 +56,12 @@ const DeclaredCommand zookeeper_identity_set_command({
     .summary = "Give an identity of ZooKeeper clients a password or a token",
     .synopsis = "[flags] NAME",
     .help = R"(
-  Creates or replaces an identity that ZooKeeper clients can prove. NAME is sasl:USER or
-  digest:USER, which need a password, or x509:SUBJECT or ip:NETWORK. With access control, a client
+  Creates or changes an identity that ZooKeeper clients can prove. NAME is sasl:USER or
+  digest:USER, which have a password, or x509:SUBJECT or ip:NETWORK. With access control, a client
   that proves it gets the permissions of the token that -accessor-id names.
+
+  Without -password-file, a user keeps its password. A Kerberos principal is a SASL user that has
+  none. Without access control, any client of the HTTP port can replace a password.
 
       $ conclave zookeeper identity set -password-file kafka.password sasl:kafka
       $ conclave zookeeper identity set -accessor-id "$ACCESSOR" ip:10.1.0.0/16)",

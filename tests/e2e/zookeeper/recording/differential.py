@@ -37,7 +37,9 @@ ACCEPTED = {
     ("odd-multi-mixed", 3): "ZooKeeper sends a body after the error; an error reply has none here",
 } | DOCUMENTED
 # They mostly wait, so each gets a thread. Their timeouts are short, so they run before the others.
-WAITING = ("session-expiry", "session-kept-alive", "container", "ttl")
+WAITING = ("session-expiry", "session-kept-alive", "ttl")
+# It waits a minute, while all others run.
+LASTING = ("container",)
 
 
 def read_recording():
@@ -79,12 +81,19 @@ def replay(names, sites, shown):
             with ZooKeeper(server.zookeeper_address) as client:
                 client.sync()
         played[site] = {}
-    for group, threads in (([one for one in names if one in WAITING], len(WAITING) * len(sites)),
-                           ([one for one in names if one not in WAITING], THREADS)):
-        with concurrent.futures.ThreadPoolExecutor(threads) as pool:
-            for site, servers in enumerate(sites):
-                addresses = [server.zookeeper_address for server in servers]
-                played[site] |= {name: pool.submit(play, name, addresses) for name in group}
+
+    def begin(pool, group):
+        for site, servers in enumerate(sites):
+            addresses = [server.zookeeper_address for server in servers]
+            played[site] |= {name: pool.submit(play, name, addresses)
+                             for name in names if name in group}
+
+    with concurrent.futures.ThreadPoolExecutor(len(LASTING) * len(sites)) as background:
+        begin(background, LASTING)
+        for group, threads in ((WAITING, len(WAITING) * len(sites)),
+                               (set(names) - {*WAITING, *LASTING}, THREADS)):
+            with concurrent.futures.ThreadPoolExecutor(threads) as pool:
+                begin(pool, group)
     total = 0
     for site, servers in enumerate(sites):
         found = [differences(name, recorded[name], played[site][name].result()) for name in names]

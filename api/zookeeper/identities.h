@@ -1,0 +1,28 @@
+#pragma once
+
+/// What the port's settings make of the identities that a client proves.
+
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "api/zookeeper/options.h"
+#include "api/zookeeper/protocol.h"
+
+namespace conclave::api::zookeeper {
+
+/// Whether the settings let a client with these identities pass the nodes' ACLs.
+bool passes_acls(std::span<const AuthId> ids, const Options& options);
+
+/// The identity as `zookeeper identity` names it. A digest has no hash there.
+std::string identity_name(const AuthId& id);
+
+/// Whether the first message of a SASL login belongs to Kerberos.
+bool is_kerberos_ticket(std::string_view message);
+
+/// The `sasl` id of the principal `client`, which has a ticket for the principal `service`. Only a
+/// principal of the service's realm is shortened, so no other realm can name a local user.
+std::string kerberos_id(std::string_view client, std::string_view service,
+                        const KerberosOptions& options);
+
+}  // namespace conclave::api::zookeeper
