@@ -22,6 +22,8 @@ pkg_check_modules(SYSTEMD IMPORTED_TARGET libsystemd)
 pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt)
 # For ZooKeeper's snapshots.
 pkg_check_modules(SNAPPY REQUIRED IMPORTED_TARGET snappy)
+# Kerberos, for ZooKeeper's clients. Its pkg-config file would add an rpath too.
+find_library(GSSAPI gssapi_krb5 REQUIRED)
 # Headers only.
 find_path(PROTOZERO_INCLUDE protozero/pbf_reader.hpp REQUIRED)
 # Not by its pkg-config file, which asks for an rpath.

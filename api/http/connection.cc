@@ -35,7 +35,7 @@ Connection::Connection(std::shared_ptr<ServerState> server, int descriptor,
     : server_(std::move(server)),
       client_(address_text(from), server_->limits.connections_per_client_max,
               server_->limits.client_pool),
-      transport_(*server_->readiness, descriptor, tls),
+      transport_(*server_->readiness, descriptor, tls, server_->limits.accepts_plaintext),
       share_(std::make_shared<ClientConnection>(server_->loop.executor(), client_.address(),
                                                 [this] { shared_from_this()->close(); })) {
   server_->connections.push_back(*this);

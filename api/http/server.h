@@ -33,6 +33,7 @@ struct HttpLimits {
   std::uint32_t blocking_per_client_max = 4096;
   ClientPool client_pool = ClientPool::http;   ///< Servers of one pool share that limit.
   std::uint32_t handshake_timeout_ms = 5'000;  ///< Of TLS; limits.https_handshake_timeout.
+  bool accepts_plaintext = false;              ///< On a listener with TLS, beside TLS.
   std::uint32_t header_timeout_ms = 10'000;    ///< From a request's first byte to its last header.
   std::uint32_t body_timeout_ms = 30'000;
   std::uint32_t idle_timeout_ms =

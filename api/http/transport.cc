@@ -18,6 +18,9 @@ namespace {
 constexpr std::string_view asked_in_the_clear =
     "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n";
 
+/// The first byte that a TLS client sends. No request of HTTP or ZooKeeper begins with it.
+constexpr char tls_handshake_record = 0x16;
+
 /// Converts the result of send() or recv(): bytes transferred, 0 = retry, nullopt = error.
 std::optional<std::size_t> moved(ssize_t size) {
   if (size >= 0) return static_cast<std::size_t>(size);
@@ -27,14 +30,28 @@ std::optional<std::size_t> moved(ssize_t size) {
 
 }  // namespace
 
-Transport::Transport(Readiness& readiness, int descriptor, const ListenerTls* tls)
+Transport::Transport(Readiness& readiness, int descriptor, const ListenerTls* tls,
+                     bool accepts_plaintext)
     : socket_(readiness, descriptor) {
-  if (tls == nullptr) return;
-  tls_.reset(new Encryption{{tls->new_session(), [descriptor] { return descriptor; }}});
+  if (tls == nullptr || (accepts_plaintext && !tls->validity())) return;
+  tls_.reset(
+      new Encryption{{tls->new_session(), [descriptor] { return descriptor; }}, accepts_plaintext});
 }
 
 TlsSocket::Status Transport::handshake(const std::string& client) {
   if (!socket_.is_open()) return TlsSocket::Status::failed;
+  if (tls_->may_be_plaintext) {
+    char first = 0;
+    const ssize_t size = ::recv(socket_.descriptor(), &first, 1, MSG_PEEK);
+    const bool must_wait = size < 0 && moved(size).has_value();
+    socket_.note_rest(!must_wait);
+    if (must_wait) return TlsSocket::Status::wants_to_read;
+    if (first != tls_handshake_record) {
+      tls_.reset();
+      return TlsSocket::Status::done;
+    }
+    tls_->may_be_plaintext = false;
+  }
   const TlsSocket::Status step = tls_->socket.handshake();
   if (step == TlsSocket::Status::done) tls_->client_certificate = tls_->socket.peer_subject();
   if (step == TlsSocket::Status::wants_to_read) socket_.note_rest(false);

@@ -23,7 +23,9 @@ namespace conclave::api {
 class Transport {
  public:
   /// Takes ownership of an accepted non-blocking socket. `tls`: nullptr = plaintext.
-  Transport(Readiness& readiness, int descriptor, const ListenerTls* tls = nullptr);
+  /// With `accepts_plaintext`, the client's first byte decides, during handshake().
+  Transport(Readiness& readiness, int descriptor, const ListenerTls* tls = nullptr,
+            bool accepts_plaintext = false);
 
   int descriptor() const { return socket_.descriptor(); }
   bool is_encrypted() const { return tls_ != nullptr; }
@@ -72,6 +74,7 @@ class Transport {
  private:
   struct Encryption {
     TlsSocket socket;
+    bool may_be_plaintext = false;  ///< Until the first byte has arrived.
     std::string client_certificate{};
   };
 

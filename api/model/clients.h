@@ -71,16 +71,34 @@ struct ClientLimit {
   }
 };
 
+/// Clients of the etcd or ZooKeeper port that have no permission if the default policy is deny.
+struct UnpermittedClient {
+  std::string port = {};  ///< etcd or zookeeper.
+  std::string address = {};
+  /// What they have proved, such as "sasl:kafka", or "token:" and an accessor.
+  std::vector<std::string> identities = {};
+  std::int64_t connections = 0;
+
+  static constexpr auto fields() {
+    using U = UnpermittedClient;
+    return FieldTable{field(1, "Port", &U::port), field(2, "Address", &U::address),
+                      field(3, "Identities", &U::identities),
+                      field(4, "Connections", &U::connections)};
+  }
+};
+
 struct ClientReport {
   std::vector<ClientUsage> clients = {};
   bool has_more = false;
   std::vector<ClientLimit> limits = {};  ///< All that are in force.
   std::vector<UnansweredServer> unanswered = {};
+  std::vector<UnpermittedClient> unpermitted = {};  ///< With ?unpermitted, instead of `clients`.
 
   static constexpr auto fields() {
     using R = ClientReport;
     return FieldTable{field(0, "Clients", &R::clients), field(0, "More", &R::has_more),
-                      field(0, "Limits", &R::limits), field(0, "Unanswered", &R::unanswered)};
+                      field(0, "Limits", &R::limits), field(0, "Unanswered", &R::unanswered),
+                      field(0, "Unpermitted", &R::unpermitted, Show::omit_empty)};
   }
 };
 

@@ -23,9 +23,9 @@ constexpr std::string_view own_operator_routes[] = {
     "/v1/operator/mirror/",       "/v1/operator/primary",     "/v1/operator/clients"};
 
 /// Boolean parameters of our own routes. Consul's routes treat any value as true.
-constexpr std::string_view switches[] = {"all",    "batches",  "consistent", "dead",    "ids",
-                                         "keys",   "old",      "once",       "recurse", "retry",
-                                         "shared", "snapshot", "stale",      "untried"};
+constexpr std::string_view switches[] = {
+    "all",     "batches", "consistent", "dead",     "ids",   "keys",        "old",    "once",
+    "recurse", "retry",   "shared",     "snapshot", "stale", "unpermitted", "untried"};
 /// Boolean parameters that Conclave adds to Consul's routes.
 constexpr std::string_view added_switches[] = {"plan", "touch"};
 
@@ -44,7 +44,7 @@ constexpr std::string_view known_parameters[] = {
     "refill", "relay-factor", "release", "replace-existing-checks", "resource", "retry",
     "revision", "role", "seen", "segment", "separator", "seperator", "service", "servicename",
     "session", "shared", "snapshot", "sort", "stale", "state", "tag", "task", "to", "token",
-    "touch", "ttl", "untried", "value", "wait", "wan", "with", "worker", "zone"};
+    "touch", "ttl", "unpermitted", "untried", "value", "wait", "wan", "with", "worker", "zone"};
 // clang-format on
 static_assert(std::ranges::is_sorted(known_parameters));
 

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
+#include <tuple>
 #include <utility>
 
 #include "api/model/record.h"
@@ -78,6 +80,49 @@ ClientDirectory::ClientDirectory(JobRunner& jobs, ClusterOperations& cluster, ap
 
 Task<api::ClientReport> ClientDirectory::report(const ClientOrder* order, std::size_t count) {
   return run_on(jobs_.loop(), report_on_main(order, count));
+}
+
+Task<api::ClientReport> ClientDirectory::report_unpermitted(std::size_t count) {
+  return run_on(jobs_.loop(), report_unpermitted_on_main(count));
+}
+
+Task<ClientUsageReply> ClientDirectory::own_unpermitted() {
+  ClientUsageReply reply;
+  if (find_unpermitted_) reply.unpermitted = co_await find_unpermitted_();
+  reply.is_partial = reply.unpermitted.size() > listed_clients_max;
+  if (reply.is_partial) reply.unpermitted.resize(listed_clients_max);
+  co_return reply;
+}
+
+Task<api::ClientReport> ClientDirectory::report_unpermitted_on_main(std::size_t count) {
+  const std::vector<RaftServerView> servers = co_await other_servers();
+  std::vector<Task<Result<ClientUsageReply>>> calls;
+  calls.reserve(servers.size());
+  for (const RaftServerView& server : servers) {
+    calls.push_back(call_node<ClientUsageReply>(&rpc_, server.address, api::RpcMethod::client_usage,
+                                                ClientUsageCall{.wants_unpermitted = true},
+                                                census_timeout));
+  }
+  auto replies = co_await run_together(&jobs_.loop(), "clients", std::move(calls));
+  replies.emplace_back(co_await own_unpermitted());
+  api::ClientReport report;
+  std::map<std::tuple<std::string, std::vector<std::string>, std::string>, std::int64_t> sums;
+  for (std::size_t n = 0; n < replies.size(); ++n) {
+    if (!replies[n]) {
+      report.unanswered.push_back(unanswered_by(servers[n], replies[n].error()));
+      continue;
+    }
+    report.has_more = report.has_more || replies[n]->is_partial;
+    for (const api::UnpermittedClient& one : replies[n]->unpermitted)
+      sums[{one.port, one.identities, one.address}] += one.connections;
+  }
+  report.has_more = report.has_more || sums.size() > count;
+  for (const auto& [client, connections] : sums) {
+    if (report.unpermitted.size() == count) break;
+    const auto& [port, identities, address] = client;
+    report.unpermitted.push_back({port, address, identities, connections});
+  }
+  co_return report;
 }
 
 Task<Result<api::ClientChange>> ClientDirectory::act(ClientAction action) {
@@ -224,6 +269,7 @@ void ClientDirectory::learn(const std::vector<LimitEntry>& limits) {
 
 Task<Result<std::string>> ClientDirectory::answer_usage(std::string body) {
   CONCLAVE_CO_TRY_ASSIGN(const auto call, api::decode_record<ClientUsageCall>(body));
+  if (call.wants_unpermitted) co_return api::encode_record(co_await own_unpermitted());
   co_return api::encode_record(usage_reply(local_, call.client));
 }
 

@@ -6,7 +6,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "api/model/clients.h"
@@ -14,6 +16,7 @@
 #include "base/jobs/runner.h"
 #include "base/run/condition.h"
 #include "daemon/clients/local_clients.h"
+#include "daemon/clients/messages.h"
 #include "daemon/members/operations.h"
 
 namespace conclave::daemon {
@@ -38,6 +41,12 @@ class ClientDirectory {
   /// Lists the first `count` clients in that order. It waits a second at most for other servers.
   /// Calls that come close together share one round of questions. Any loop.
   Task<api::ClientReport> report(const ClientOrder* order, std::size_t count);
+  /// Lists the first `count` clients that ClientReport::unpermitted is about. Any loop.
+  Task<api::ClientReport> report_unpermitted(std::size_t count);
+  /// `find` returns this server's part of that list. Call it before the server starts.
+  void find_unpermitted_with(std::function<Task<std::vector<api::UnpermittedClient>>()> find) {
+    find_unpermitted_ = std::move(find);
+  }
   /// Fails with ErrorCode::not_found if no server that answers knows the client, or for
   /// Kind::lift, its limit. Any loop.
   Task<Result<api::ClientChange>> act(ClientAction action);
@@ -52,6 +61,8 @@ class ClientDirectory {
   };
 
   Task<api::ClientReport> report_on_main(const ClientOrder* order, std::size_t count);
+  Task<api::ClientReport> report_unpermitted_on_main(std::size_t count);
+  Task<ClientUsageReply> own_unpermitted();
   Task<Result<api::ClientChange>> act_on_main(ClientAction action);
   Result<void> check_and_apply(const ClientAction& action, const Census& census);
   Task<std::vector<RaftServerView>> other_servers();
@@ -71,6 +82,7 @@ class ClientDirectory {
   const std::string node_id_;
   const std::string node_name_;
   LocalClients local_{jobs_};
+  std::function<Task<std::vector<api::UnpermittedClient>>()> find_unpermitted_;
   Census census_;
   Nanos census_valid_until_ = Nanos::min();  ///< Boot time.
   bool is_counting_ = false;

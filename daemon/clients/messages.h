@@ -11,10 +11,12 @@
 namespace conclave::daemon {
 
 struct ClientUsageCall {
-  std::string client = {};  ///< "" = the clients that are among the first in any order.
+  std::string client = {};         ///< "" = the clients that are among the first in any order.
+  bool wants_unpermitted = false;  ///< The reply has only those.
 
   static constexpr auto fields() {
-    return api::FieldTable{api::field(1, "Client", &ClientUsageCall::client)};
+    return api::FieldTable{api::field(1, "Client", &ClientUsageCall::client),
+                           api::field(2, "Unpermitted", &ClientUsageCall::wants_unpermitted)};
   }
 };
 
@@ -22,12 +24,13 @@ struct ClientUsageReply {
   std::vector<api::ClientUsage> clients = {};
   bool is_partial = false;  ///< The server has more clients.
   std::vector<LimitEntry> limits = {};
+  std::vector<api::UnpermittedClient> unpermitted = {};
 
   static constexpr auto fields() {
     using R = ClientUsageReply;
-    return api::FieldTable{api::field(1, "Clients", &R::clients),
-                           api::field(2, "Partial", &R::is_partial),
-                           api::field(3, "Limits", &R::limits)};
+    return api::FieldTable{
+        api::field(1, "Clients", &R::clients), api::field(2, "Partial", &R::is_partial),
+        api::field(3, "Limits", &R::limits), api::field(4, "Unpermitted", &R::unpermitted)};
   }
 };
 

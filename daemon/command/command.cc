@@ -12,6 +12,7 @@ CommandBody::~CommandBody() = default;
 bool CommandBody::operator==(const CommandBody& other) const = default;
 
 std::uint64_t feature_level_of(const CommandBody& body) {
+  static constexpr std::uint64_t kerberos_level = 9;
   return visit_body(
       []<class T>(const T& command) {
         std::uint64_t level = first_feature_level;
@@ -44,6 +45,10 @@ std::uint64_t feature_level_of(const CommandBody& body) {
           if (std::holds_alternative<ZkRestore>(command.change) ||
               std::holds_alternative<ZkGraft>(command.change))
             level = restore_rules_level;
+          // An older server would accept any login for a SASL user without a password.
+          const auto* user = std::get_if<ZkSetIdentity>(&command.change);
+          if (user && user->name.starts_with("sasl:") && user->secret.empty() && !user->removes)
+            level = kerberos_level;
         }
         if constexpr (std::same_as<T, ChangeBackups>) {
           if (command.tested || command.resumes || (command.made && !command.made->windows.empty()))

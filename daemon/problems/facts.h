@@ -10,6 +10,7 @@
 
 #include "api/etcd/reports.h"
 #include "api/model/backup.h"
+#include "api/model/clients.h"
 #include "api/model/federation_report.h"
 #include "api/model/security_report.h"
 #include "api/model/verification.h"
@@ -56,6 +57,8 @@ struct Facts {
   std::optional<api::VerificationReport> verification = {};
   api::etcd::StatusReport etcd = {};
   api::zookeeper::TreeReport zookeeper = {};
+  /// Empty unless the default policy is deny.
+  std::vector<api::UnpermittedClient> unpermitted_clients = {};
   std::vector<Unchecked> unchecked = {};
 
   bool lacks_leader() const { return is_server ? leader.empty() : cut_off.has_value(); }

@@ -293,6 +293,7 @@ groups:
           name!~"service_degraded|service_down|two_servers|verification_overdue|writes_refused",
           name!~"writes_slow|zookeeper_import_unfinished|zookeeper_port_cleartext",
           name!~"zookeeper_sessions_expiring|disk_slow|log_deleted",
+          name!~"zookeeper_users_unprotected",
           })
         for: 15m
         labels: {severity: ticket}

@@ -121,6 +121,9 @@ struct AgentConfig {
   TlsOptions zookeeper_tls;
   /// The blocks, such as "tls.etcd", that have a CA but do not require client certificates.
   std::vector<std::string> unused_client_cas;
+  /// The certificate from `cluster secure`, for the etcd and ZooKeeper ports that have none.
+  TlsOptions issued_tls;
+  bool etcd_requires_tls = false;  ///< Also true if the port has a certificate of its own.
   NodeTlsOptions rpc_tls;
   AutoEncrypt auto_encrypt;
   Nanos https_handshake_timeout{std::chrono::seconds(5)};

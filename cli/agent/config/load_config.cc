@@ -179,6 +179,7 @@ Result<AgentConfig> load_agent_config(std::span<const GivenFlag> flags, const Ho
   config.is_https_set_by_cluster = !has_own_https && settings.is_given("ports.https");
   for (const std::string& objection : config.against_cluster) settings.warn(objection);
   CONCLAVE_TRY_ASSIGN(config, build(std::move(settings), std::move(config)));
+  add_issued_tls(part, config);
   if (!part.token.empty()) config.acl.tokens[agent::TokenUse::own] = part.token;
   return config;
 }

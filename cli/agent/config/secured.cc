@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/core/assert.h"
+#include "cli/agent/config/agent_config.h"
 
 namespace conclave::cli {
 namespace {
@@ -96,6 +97,23 @@ TextList secure(const ClusterPart& cluster, Settings& settings) {
   }
   for (const SecuredKey& key : secured_keys) add(key, cluster.step, settings, conflicts);
   return conflicts;
+}
+
+void add_issued_tls(const ClusterPart& cluster, AgentConfig& config) {
+  if (config.server && cluster.step >= encrypted) {
+    config.issued_tls.certificate_file = cluster.cert_file;
+    config.issued_tls.key_file = cluster.key_file;
+    return;
+  }
+  const auto warn = [&](std::string_view port) {
+    config.warnings.push_back(
+        fmt::format("tls.{0}.required is set, so ports.{0} serves no client until `conclave "
+                    "cluster secure` has issued this server a certificate",
+                    port));
+  };
+  if (config.ports.etcd > 0 && config.etcd_requires_tls && config.etcd_tls.certificate_file.empty())
+    warn("etcd");
+  if (config.ports.zookeeper > 0 && config.zookeeper.requires_tls) warn("zookeeper");
 }
 
 }  // namespace conclave::cli

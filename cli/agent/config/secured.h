@@ -28,4 +28,7 @@ using ReadClusterPart = std::function<Result<ClusterPart>(const std::string& dat
 /// its location and the fix.
 TextList secure(const ClusterPart& cluster, Settings& settings);
 
+/// Sets AgentConfig::issued_tls, once the settings are loaded.
+void add_issued_tls(const ClusterPart& cluster, AgentConfig& config);
+
 }  // namespace conclave::cli

@@ -155,7 +155,7 @@ api::etcd::Options etcd_options(const AgentConfig& config, const Identity& ident
   } else if (options.client_url.empty()) {
     // Clients on other hosts cannot use a loopback address, so any other is preferred.
     const std::string host = advertised_among(config.etcd_addresses, identity);
-    const std::string scheme = config.etcd_tls.certificate_file.empty() ? "http://" : "https://";
+    const std::string scheme = config.etcd_requires_tls ? "https://" : "http://";
     options.client_url =
         host.starts_with("unix://") ? host : scheme + join_host_port(host, config.ports.etcd);
   }

@@ -9,6 +9,7 @@
 #include "base/run/sleep.h"
 #include "daemon/etcd/server/probes.h"
 #include "daemon/etcd/service/authorization.h"
+#include "daemon/etcd/service/credentials.h"
 #include "daemon/etcd/service/reading.h"
 #include "daemon/request/contact.h"
 #include "daemon/request/path.h"
@@ -170,11 +171,23 @@ Task<void> Port::follow_readiness() {
   const Keyspace& keyspace = services_.keyspace;
   for (std::pair<bool, bool> before;;) {
     co_await sleep_for(keyspace.context.loop, readiness_poll_interval);
+    connections_.sweep();
     const std::pair now(is_serving(keyspace), is_stalled(keyspace.context.replica));
     if (std::exchange(before, now) == now) continue;
     // A call that ends removes itself from the set.
     for (const auto& exchange : std::vector(lasting_.begin(), lasting_.end())) exchange->wake();
   }
+}
+
+void Port::note_credentials(const Method& method, const Call& call) {
+  const Requester& requester = call.client.requester;
+  const auto& connection = call.grpc.exchange().request.connection;
+  if (connection == nullptr || call.is_probe || method.path.ends_with("/Authenticate")) return;
+  const bool is_certified =
+      services_.keyspace.options.trusts_certificates && !requester.certificate.empty();
+  if (requester.token.empty() ? is_certified : is_user_token(requester.token))
+    return connections_.forget(*connection);
+  connections_.note_call(connection, requester.address, requester.token);
 }
 
 std::optional<GrpcStatus> Port::admit_call(const Method& method, Call& call) {
@@ -183,6 +196,7 @@ std::optional<GrpcStatus> Port::admit_call(const Method& method, Call& call) {
   requester.identity = identity_of(services_.keyspace, call.client);
   requester.flow = flow_of(context, requester, call.grpc.exchange().request.connection.get(),
                            is_vital_call(method));
+  note_credentials(method, call);
   auto [refusal, audit] = admit(context, requester,
                                 {.urgency = method.urgency,
                                  .writes = method.is_write,

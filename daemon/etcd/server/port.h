@@ -15,6 +15,7 @@
 #include "api/http/duplex.h"
 #include "daemon/etcd/server/call.h"
 #include "daemon/etcd/server/methods.h"
+#include "daemon/request/port_clients.h"
 
 namespace conclave::daemon::etcd {
 
@@ -48,6 +49,7 @@ class Port final : public api::DuplexHandler {
   bool is_of_other_site(const api::Request& request) const;
   std::optional<GrpcStatus> admit_call(const Method& method, Call& call);
   Task<std::optional<GrpcStatus>> await_state(const Call* call);
+  void note_credentials(const Method& method, const Call& call);
   MethodMetrics& metrics_of(const Method& method);
   void count_end(const Method& method, const Call& call, GrpcCode code, Nanos took);
   std::size_t message_bytes_max() const;
@@ -56,6 +58,7 @@ class Port final : public api::DuplexHandler {
   const std::vector<std::string> own_names_;
   const api::ExchangeHandler serve_;
   LargeRequests large_requests_;
+  EtcdConnections connections_;
   std::vector<MethodMetrics> metrics_{methods().size()};
   std::set<std::shared_ptr<api::Exchange>> lasting_;  ///< The calls that may wait indefinitely.
   Counter& received_bytes_;

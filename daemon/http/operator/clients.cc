@@ -79,6 +79,10 @@ Task<api::Response> client_routes::list(ServerContext* context, Requester reques
   const auto count = listed_clients_of(request);
   if (!count) co_return api::error_response(count.error());
   if (context->clients == nullptr) co_return api::error_response(no_client_directory());
+  if (request.parameter("unpermitted")) {
+    co_return api::json_response(
+        api::to_json(co_await context->clients->report_unpermitted(*count)));
+  }
   api::ClientReport report = co_await context->clients->report(*order, *count);
   describe_tokens(*context, requester, report);
   co_return api::json_response(api::to_json(report));

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/core/humanize.h"
+#include "base/core/printable.h"
 #include "daemon/problems/loopback.h"
 #include "daemon/problems/rules/rule.h"
 
@@ -71,6 +72,32 @@ Cases zookeeper_identity_broken(const Facts& facts) {
                   broken == 1 ? "it" : "them"});
 }
 
+Cases zookeeper_identity_unpermitted(const Facts& facts) {
+  const std::uint64_t count = facts.zookeeper.unpermitted_identities;
+  return only_if(facts.zookeeper.is_in_use && count > 0,
+                 {std::to_string(count), count == 1 ? "identity has" : "identities have"});
+}
+
+Cases zookeeper_users_unprotected(const Facts& facts) {
+  return only_if(facts.zookeeper.is_in_use && facts.zookeeper.sasl_users > 0 &&
+                 !facts.has_access_control);
+}
+
+Cases unpermitted_at(const Facts& facts, std::string_view port) {
+  std::vector<std::string> names;
+  for (const api::UnpermittedClient& client : facts.unpermitted_clients) {
+    if (client.port != port) continue;
+    const std::string identities = printable(in_words(client.identities));
+    names.push_back(identities.empty() ? client.address : identities + " at " + client.address);
+  }
+  return named_together(names);
+}
+
+Cases etcd_clients_unpermitted(const Facts& facts) { return unpermitted_at(facts, "etcd"); }
+Cases zookeeper_clients_unpermitted(const Facts& facts) {
+  return unpermitted_at(facts, "zookeeper");
+}
+
 /// The share is of the sessions before the expiries, because expired ones are no longer counted.
 Cases zookeeper_sessions_expiring(const Facts& facts) {
   std::uint64_t expired = 0;
@@ -118,6 +145,23 @@ constexpr Rule protocol_table[] = {
      "{1} ZooKeeper {2} not work, because a token no longer exists or a password cannot be "
      "unsealed.",
      "Set or delete {3}.", "conclave zookeeper identity list"},
+    {"etcd_clients_unpermitted", Severity::warning, Kind::cluster, etcd_clients_unpermitted,
+     "Clients of the etcd port have no permission: {1}.",
+     "Give them a token with an `etcd` rule, or users of etcd's own.",
+     "conclave acl token create -h"},
+    {"zookeeper_clients_unpermitted", Severity::warning, Kind::cluster,
+     zookeeper_clients_unpermitted,
+     "ZooKeeper sessions have no permission, but may still hold ephemeral nodes: {1}.",
+     "Give their identities, or their addresses, a token with a `znode` rule.",
+     "conclave zookeeper identity set -accessor-id ACCESSOR NAME"},
+    {"zookeeper_identity_unpermitted", Severity::warning, Kind::cluster,
+     zookeeper_identity_unpermitted, "{1} ZooKeeper {2} no permission.",
+     "Set a token with a `znode` rule for each.", "conclave zookeeper identity list"},
+    {"zookeeper_users_unprotected", Severity::warning, Kind::cluster, zookeeper_users_unprotected,
+     "ZooKeeper's SASL users protect nothing against a client of the HTTP port, which can replace "
+     "their passwords and read all nodes.",
+     "Secure the cluster, and give the users tokens before its last step.",
+     "conclave cluster secure -until known"},
     {"zookeeper_sessions_expiring", Severity::warning, Kind::cluster, zookeeper_sessions_expiring,
      "{1} ZooKeeper sessions have expired in the last 10 minutes.",
      "Look for long pauses in the clients, and check their network.", "conclave top"},
@@ -130,14 +174,16 @@ constexpr Rule protocol_table[] = {
      "Secure the cluster. That takes the place of etcd's peer TLS.", "conclave cluster secure"},
     {"etcd_port_cleartext", Severity::warning, Kind::cluster, etcd_port_cleartext,
      "The etcd port of {1} has no TLS, so keys and passwords cross the network in the clear.",
-     "Set a certificate in tls.etcd.", "conclave tls cert create -server"},
+     "Set a certificate in tls.etcd, or after `conclave cluster secure` set tls.etcd.required.",
+     "conclave tls cert create -server"},
     {"etcd_port_missing", Severity::warning, Kind::cluster, etcd_port_missing,
      "Only some servers have an etcd port, so its clients cannot fail over to {1}.",
      "Set ports.etcd there, and restart.", "systemctl restart conclave-server"},
     {"zookeeper_port_cleartext", Severity::warning, Kind::cluster, zookeeper_port_cleartext,
      "The ZooKeeper port of {1} has no TLS, so nodes, tokens and digest passwords cross the "
      "network in the clear.",
-     "Set a certificate in tls.zookeeper, and replace ports.zookeeper with ports.zookeeper_tls.",
+     "Set a certificate in tls.zookeeper, and replace ports.zookeeper with ports.zookeeper_tls. "
+     "After `conclave cluster secure`, tls.zookeeper.required is enough.",
      "conclave tls cert create -server"},
     {"zookeeper_port_missing", Severity::warning, Kind::cluster, zookeeper_port_missing,
      "Only some servers have a ZooKeeper port, so its clients cannot fail over to {1}.",

@@ -137,6 +137,8 @@ void end_overdue_node(Step& step, std::string_view path) {
   } else {
     tree.add_effect(Effect::Kind::removed);
     tree.remove(*parent, *node);
+    if (parent->row.state.is_container)
+      tree.update(*parent, [&](NodeRow& row) { row.ends_ms = step.now_ms() + container_grace_ms; });
   }
   tree.finish();
 }

@@ -130,10 +130,11 @@ void Tree::set_data(Node& node, const NodeOp& op) {
 void Tree::remove(Node& parent, Node& node) {
   erase(node);
   count_ephemeral(node.row.state.owner, false);
-  update(parent, [this](NodeRow& above) {
+  const std::uint64_t grace_ms = is_bounded() ? container_restart_grace_ms : container_grace_ms;
+  update(parent, [&](NodeRow& above) {
     --above.state.children;
     above.state.pzxid = step_.revision();
-    if (above.state.is_container) above.ends_ms = step_.now_ms() + container_grace_ms;
+    if (above.state.is_container) above.ends_ms = step_.now_ms() + grace_ms;
   });
   announce(EventType::deleted, node);
   announce(EventType::children, parent);

@@ -25,6 +25,9 @@ namespace conclave::daemon::zookeeper {
 
 /// A client that has removed a container's last child often creates the next at once.
 inline constexpr std::uint64_t container_grace_ms = 1000;
+/// From feature level 9 on, the grace outlasts a restart of that client. A container that has lost
+/// its last child to a deadline gets the short one.
+inline constexpr std::uint64_t container_restart_grace_ms = 60'000;
 
 using SharedAcl = std::shared_ptr<const std::vector<Acl>>;
 

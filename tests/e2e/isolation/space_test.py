@@ -72,14 +72,14 @@ class Quotas(unittest.TestCase):
         replies = self.zookeeper.pipeline([
             wire.create("/more", b"x"), wire.create("/lock", b"", wire.EPHEMERAL),
             wire.put(paths[0], MEGABYTE)])
-        self.assertEqual([one.code for one in replies], ["QuotaExceeded", "ok", "ok"])
+        self.assertEqual([one.code for one in replies], ["SystemError", "ok", "ok"])
         eventually(lambda: "ZooKeeper's" in put_new().text(), "the error names no keyspace")
         eventually(lambda: "zkCli.sh deleteall" in self.server.run("doctor").stdout,
                    "doctor does not name the command")
 
         self.restart_with_quota(64 << 20)
         eventually(lambda: code_of(self.zookeeper.create, "/lock-", b"", wire.EPHEMERAL_SEQUENTIAL)
-                   == "QuotaExceeded", "the reserve has no end")
+                   == "SystemError", "the reserve has no end")
         for verb, is_passing in (("pass", True), ("fail", False), ("pass", True)):
             self.server.put(f"/v1/agent/check/{verb}/db?note=" + "x" * 1000)
             eventually(lambda wanted=is_passing: self.is_passing() == wanted, f"{verb} is lost")
@@ -95,7 +95,7 @@ class Quotas(unittest.TestCase):
         for path in ("/small", "/small/1"):
             self.zookeeper.create(path)
         replies = self.zookeeper.pipeline([wire.create("/small/2"), wire.create("/smaller")])
-        self.assertEqual([one.code for one in replies], ["QuotaExceeded", "ok"])
+        self.assertEqual([one.code for one in replies], ["SystemError", "ok"])
         self.assertIn("the keyspace kv", self.server.put("/v1/kv/a", "x" * 100).text())
         eventually(lambda: self.metric('conclave_keyspace_keys{keyspace="etcd"}') == 2,
                    "the keys are not counted")

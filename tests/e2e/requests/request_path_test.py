@@ -32,7 +32,7 @@ RESULTS = {
     "rate limit": ("429 rate_limited", "RESOURCE_EXHAUSTED too many requests", WAITS),
     "overload": ("429 overloaded", "RESOURCE_EXHAUSTED too many requests", WAITS),
     "full disk": ("500 no_space", "RESOURCE_EXHAUSTED mvcc: database space exceeded",
-                  "QuotaExceeded"),
+                  "SystemError"),
     "no leader": ("500 no_leader", "UNAVAILABLE request timed out", "ConnectionLoss"),
 }
 BURST = 10  # An idle client may send this many seconds' worth of requests at once.

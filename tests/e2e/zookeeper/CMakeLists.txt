@@ -6,5 +6,7 @@ conclave_process_test(NAME zookeeper_history SCRIPT history_test.py OWN_NETWORK 
   COST 100)
 conclave_process_test(NAME zookeeper_port SCRIPT port_test.py TIMEOUT 600)
 conclave_process_test(NAME zookeeper_security SCRIPT security_test.py TIMEOUT 600)
+conclave_process_test(NAME zookeeper_operator SCRIPT operator_test.py TIMEOUT 600)
+conclave_process_test(NAME zookeeper_kerberos SCRIPT kerberos_test.py TIMEOUT 600)
 conclave_process_test(NAME zookeeper_import SCRIPT import_test.py TIMEOUT 600)
 conclave_process_test(NAME zookeeper_move SCRIPT move_test.py TIMEOUT 600)

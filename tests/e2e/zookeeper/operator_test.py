@@ -88,9 +88,10 @@ class Words(Case):
             self.assertIn(b"Node count", connection.recv(8192))  # kazoo reads once.
         self.assertRegex(self.word("mntr"), f"^zk_version\t{version}")
         line = re.search(
-            rf"(?m)^ /127.0.0.2:(\d+)\[1\]\(queued=0,recved=\d+,sent=\d+,sid={watcher.session_text},"
-            r"lop=(?:CREA|PING),est=(\d+),to=30000,lcxid=0x25a,lzxid=0x\w+,lresp=(\d+),llat=\d+,"
-            r"minlat=\d+,avglat=\d+,maxlat=\d+\)$", self.word("cons"))
+            rf"(?m)^ /127.0.0.2:(\d+)\[1\]\(queued=0,recved=\d+,sent=\d+,"
+            rf"sid={watcher.session_text},lop=(?:CREA|PING),est=(\d+),to=30000,lcxid=0x25a,"
+            r"lzxid=0x\w+,lresp=(\d+),llat=\d+,minlat=\d+,avglat=\d+,maxlat=\d+\)$",
+            self.word("cons"))
         self.assertTrue(time.time() - 600 < int(line[2]) / 1000 <= int(line[3]) / 1000)
 
         sessions, nodes, endpoints = re.split(r"ephemeral nodes dump:\n|Connections dump:\n",
@@ -193,7 +194,8 @@ class Securing(Case):
 
         said = self.cli("cluster", "secure", "-yes", "-until", "known")
         manager = re.search(r"CONSUL_HTTP_TOKEN=(\S+)", said)[1]
-        token = self.new_token(manager, "app", 'etcd = "write" znode_prefix "" { policy = "write" }')
+        token = self.new_token(manager, "app",
+                               'etcd = "write" znode_prefix "" { policy = "write" }')
         self.cli("zookeeper", "identity", "set", "-accessor-id", token["AccessorID"], "sasl:kafka",
                  token=manager)
         self.etcd(token["SecretID"]).put("b")

@@ -18,7 +18,7 @@ PROBLEMS = re.findall(r'\{"(\w+)", Severity::', "".join(
     path.read_text() for path in (ROOT / "daemon" / "problems" / "rules").glob("*.cc")))
 # These may be intended, so they fire nothing.
 QUIET = {"certificate_to_replace", "etcd_port_cleartext", "zookeeper_port_cleartext",
-         "feature_level_low", "service_degraded"}
+         "feature_level_low", "service_degraded", "zookeeper_users_unprotected"}
 # Each other problem fires ConclaveProblem.
 ALERT_OF = {
     "no_leader": "NoLeader", "no_failure_tolerance": "NextFailureStopsWrites",

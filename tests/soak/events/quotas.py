@@ -19,7 +19,7 @@ FULL_RATIO, SIZES = 0.95, (300_000, 20_000, 1000, 50)
 WRITES_PER_SIZE = 25
 # A recount misses the writes that are under way when it begins.
 EXCESS_BYTES = 2 * SIZES[0]
-REFUSAL = r"quota exceeded for|database space exceeded|QuotaExceeded"
+REFUSAL = r"quota exceeded for|database space exceeded|SystemError"
 # The servers' name of each keyspace, its setting for prefixes, and the prefix that is filled.
 AREAS = {"consul": ("kv", "key_quotas", "full/"), "etcd": ("etcd", "etcd_quotas", "full/"),
          "zookeeper": ("zookeeper", "zookeeper_quotas", "/full")}

@@ -180,6 +180,19 @@ const Cause causes[] = {
      "from ZooKeeper"},
     {"zookeeper_identity_broken", "", [](Facts& f) { f.zookeeper.broken_identities = 2; },
      "2 ZooKeeper identities do not work"},
+    {"etcd_clients_unpermitted", "",
+     [](Facts& f) { f.unpermitted_clients = {{"etcd", "10.0.0.7"}}; }, "permission: 10.0.0.7."},
+    {"zookeeper_clients_unpermitted", "",
+     [](Facts& f) { f.unpermitted_clients = {{"zookeeper", "10.0.0.7", {"sasl:kafka"}}}; },
+     "sasl:kafka at 10.0.0.7."},
+    {"zookeeper_identity_unpermitted", "", [](Facts& f) { f.zookeeper.unpermitted_identities = 1; },
+     "1 ZooKeeper identity has no"},
+    {"zookeeper_users_unprotected", "",
+     [](Facts& f) {
+       f.zookeeper.sasl_users = 1;
+       f.has_access_control = false;
+     },
+     "protect nothing"},
     {"zookeeper_sessions_expiring", "",
      [](Facts& f) { f.nodes[0].expired_zookeeper_sessions = 11; }, "11 ZooKeeper sessions"},
     {"zookeeper_port_cleartext", "",

@@ -49,6 +49,9 @@ constexpr KeyRule tls_keys[] = {
      per_node},
     {"tls.etcd.key_file", text, "etcd port: file with the private key of this server", reloads,
      per_node},
+    {"tls.etcd.required", CONCLAVE_FIELD(etcd_requires_tls),
+     "etcd port: refuse clients without TLS, also with the certificate from `cluster secure`",
+     compared_if_set},
     {"tls.etcd.tls_cipher_suites", text,
      "etcd port: cipher suites for TLS 1.2, separated by commas", reloads},
     {"tls.etcd.tls_min_version", text, "etcd port: minimum version of TLS, from TLSv1_0 to TLSv1_3",
@@ -99,6 +102,9 @@ constexpr KeyRule tls_keys[] = {
      "ZooKeeper TLS port: file with the certificate of this server", reloads, per_node},
     {"tls.zookeeper.key_file", text, "ZooKeeper TLS port: file with the private key of this server",
      reloads, per_node},
+    {"tls.zookeeper.required", CONCLAVE_FIELD(zookeeper.requires_tls),
+     "ports.zookeeper: refuse clients without TLS; it has the certificate from `cluster secure`",
+     compared_if_set},
     {"tls.zookeeper.tls_cipher_suites", text,
      "ZooKeeper TLS port: cipher suites for TLS 1.2, separated by commas", reloads},
     {"tls.zookeeper.tls_min_version", text,
@@ -288,7 +294,14 @@ Result<void> settle_tls(Settings& settings, AgentConfig& config) {
   CONCLAVE_TRY_ASSIGN(config.https_tls, read_section(Section(settings, "https")));
   CONCLAVE_TRY_ASSIGN(config.etcd_tls, read_client_port(settings, "etcd"));
   config.etcd_tls.accepts_http2 = true;
+  if (!config.etcd_tls.certificate_file.empty()) config.etcd_requires_tls = true;
   CONCLAVE_TRY_ASSIGN(config.zookeeper_tls, read_client_port(settings, "zookeeper"));
+  // Both ports share it, so the stricter version applies. It asks for no client certificate.
+  TlsOptions& issued = config.issued_tls;
+  issued.verify = false;
+  issued.accepts_http2 = true;
+  issued.oldest = std::max(config.etcd_tls.oldest, config.zookeeper_tls.oldest);
+  issued.suites = (config.etcd_tls.suites.empty() ? config.zookeeper_tls : config.etcd_tls).suites;
   const Section rpc(settings, "internal_rpc");
   NodeTlsOptions& nodes = config.rpc_tls;
   CONCLAVE_TRY_ASSIGN(nodes.tls, read_section(rpc));

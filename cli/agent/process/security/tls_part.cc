@@ -77,6 +77,7 @@ Result<std::unique_ptr<TlsPart>> TlsPart::open(const AgentConfig& config, JobRun
   part->https_options_ = config.https_tls;
   part->etcd_options_ = config.etcd_tls;
   part->zookeeper_options_ = config.zookeeper_tls;
+  part->issued_options_ = config.issued_tls;
   part->node_options_ = config.rpc_tls;
   part->seen_ = part->files();
   if (!config.data_dir.empty()) {
@@ -91,6 +92,7 @@ Result<std::unique_ptr<TlsPart>> TlsPart::open(const AgentConfig& config, JobRun
     CONCLAVE_TRY_ASSIGN(part->zookeeper_,
                         ListenerTls::open(part->with_revoked(config.zookeeper_tls)));
   }
+  CONCLAVE_TRY_ASSIGN(part->issued_, ListenerTls::open(config.issued_tls));
   CONCLAVE_TRY_ASSIGN(part->nodes_, NodeCertificates::open(part->nodes_now()));
   jobs.add({.name = "certificate_files",
             .begin = [self = part.get()] { self->check_https(self->has_https_); },
@@ -182,7 +184,7 @@ void TlsPart::reload_if_changed() {
 }
 
 std::vector<TlsOptions> TlsPart::all_options() const {
-  return {https_options_, etcd_options_, zookeeper_options_, node_options_.tls};
+  return {https_options_, etcd_options_, zookeeper_options_, issued_options_, node_options_.tls};
 }
 
 std::string TlsPart::files() const { return describe(all_options()); }
@@ -191,6 +193,7 @@ Result<void> TlsPart::reload() {
   CONCLAVE_TRY(https_->reload(with_revoked(https_options_)));
   if (etcd_ != nullptr) CONCLAVE_TRY(etcd_->reload(with_revoked(etcd_options_)));
   if (zookeeper_ != nullptr) CONCLAVE_TRY(zookeeper_->reload(with_revoked(zookeeper_options_)));
+  CONCLAVE_TRY(issued_->reload(issued_options_));
   return nodes_->reload(nodes_now());
 }
 
@@ -199,6 +202,7 @@ void TlsPart::reconfigure(const AgentConfig& config) {
   https_options_ = config.https_tls;
   if (has_etcd_tls(config)) etcd_options_ = config.etcd_tls;
   if (config.ports.zookeeper_tls > 0) zookeeper_options_ = config.zookeeper_tls;
+  issued_options_ = config.issued_tls;
   node_options_ = config.rpc_tls;
   seen_ = files();
   if (const auto done = reload(); !done) {

@@ -34,6 +34,8 @@ class TlsPart {
   const std::shared_ptr<ListenerTls>& etcd() const { return etcd_; }
   /// Likewise for ports.zookeeper_tls.
   const std::shared_ptr<ListenerTls>& zookeeper() const { return zookeeper_; }
+  /// For AgentConfig::issued_tls. It has no certificate until the cluster is secured.
+  const std::shared_ptr<ListenerTls>& issued() const { return issued_; }
   const std::shared_ptr<NodeCertificates>& nodes() const { return nodes_; }
 
   /// The certificates that this node presents.
@@ -69,11 +71,13 @@ class TlsPart {
   TlsOptions https_options_;
   TlsOptions etcd_options_;
   TlsOptions zookeeper_options_;
+  TlsOptions issued_options_;
   NodeTlsOptions node_options_;
   std::vector<RevokedCertificates> revoked_;
   std::shared_ptr<ListenerTls> https_;
   std::shared_ptr<ListenerTls> etcd_;
   std::shared_ptr<ListenerTls> zookeeper_;
+  std::shared_ptr<ListenerTls> issued_;
   std::shared_ptr<NodeCertificates> nodes_;
   std::string seen_;                        ///< Result of files() at the last load.
   std::string reload_error_;                ///< Error of the last reload; "" = none.

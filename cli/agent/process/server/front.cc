@@ -78,6 +78,7 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
   if (shared.etcd.options.client_url.empty()) return;
   api::HttpLimits limits = shared.limits;
   limits.client_pool = api::ClientPool::etcd;
+  limits.accepts_plaintext = !shared.etcd_requires_tls;
   limits.connections_per_client_max =
       static_cast<std::uint32_t>(shared.etcd.options.connections_per_client_max);
   etcd_port_.emplace(

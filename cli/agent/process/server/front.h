@@ -53,6 +53,7 @@ struct FrontShared {
   std::shared_ptr<const daemon::ServerSettings> settings;
   api::RouterOptions router_options;
   api::HttpLimits limits;
+  bool etcd_requires_tls;
   Nanos leader_hold;  ///< A request for the leader waits so long for one.
   const agent::OwnTokens& tokens;
   agent::EventCutoff& event_cutoff;

@@ -18,7 +18,8 @@ namespace conclave::cli {
 namespace {
 
 /// Runs on the front's loop, while the main loop waits for it and leaves `facts` alone.
-Task<void> add_front_reports(daemon::ServerContext* front, daemon::problems::Facts* facts,
+/// Returns whether the default policy is deny.
+Task<bool> add_front_reports(daemon::ServerContext* front, daemon::problems::Facts* facts,
                              daemon::RaftConfigurationView view) {
   std::vector<api::etcd::ServerReport> etcd_servers;
   std::vector<api::zookeeper::PortReport> zookeeper_servers;
@@ -35,7 +36,7 @@ Task<void> add_front_reports(daemon::ServerContext* front, daemon::problems::Fac
       .is_available = daemon::current_feature_level(*front) >= daemon::release_0_3_level};
   facts->verification = daemon::verification_report(
       daemon::read_verification(daemon::whole_state(*front).rows()), setting);
-  co_return;
+  co_return facts->has_access_control && front->settings->acl.otherwise == api::Level::deny;
 }
 
 }  // namespace
@@ -84,7 +85,12 @@ void ServerProblems::complete_node(daemon::problems::NodeFacts& facts) const {
 Task<void> ServerProblems::complete_cluster(daemon::problems::Facts* facts,
                                             daemon::RaftConfigurationView view) {
   facts->accepts_any_node = is_reachable_without_key_ && !tls_.nodes()->options().verify_incoming;
-  co_await run_on(front_.loop, add_front_reports(&front_, facts, std::move(view)));
+  const bool denies =
+      co_await run_on(front_.loop, add_front_reports(&front_, facts, std::move(view)));
+  if (denies && (facts->etcd.is_enabled || facts->zookeeper.is_enabled)) {
+    facts->unpermitted_clients =
+        (co_await front_.clients->report_unpermitted(daemon::listed_clients_max)).unpermitted;
+  }
   facts->backups = co_await server_.backups().report();
   facts->federation = co_await server_.federation().report();
 }

@@ -25,6 +25,7 @@
 #include "daemon/dns/store_directory.h"
 #include "daemon/request/key_quotas.h"
 #include "daemon/request/large_reads.h"
+#include "daemon/zookeeper/service/unpermitted.h"
 
 namespace conclave::cli {
 namespace {
@@ -111,6 +112,7 @@ class ServerRole final : public Role {
   agent::EventCutoff event_cutoff_;
   std::vector<std::unique_ptr<Front>> fronts_;
   std::optional<daemon::zookeeper::PortGroup> zookeeper_port_;
+  std::shared_ptr<const ListenerTls> issued_tls_;
   std::optional<ServerProblems> problems_;
   std::shared_ptr<daemon::KeyQuotas> quotas_;  ///< nullptr if none are configured. Main thread.
   Job& quota_job_;
@@ -137,6 +139,7 @@ ServerRole::ServerRole(RoleParts parts, std::unique_ptr<ServerPart> server)
           parts.config.datacenter),
       quota_job_(parts.jobs.add(
           {.name = "key_quotas", .run = [this](JobRun) { return recount_quotas(); }})) {
+  issued_tls_ = parts.tls.issued();
   build_fronts(parts);
   build_zookeeper_port(parts);
 }
@@ -168,6 +171,7 @@ void ServerRole::build_fronts(RoleParts& parts) {
                            settings_of(config),
                            std::move(parts.routes),
                            http_limits(config),
+                           config.etcd_requires_tls,
                            config.replica.rpc_hold_timeout,
                            parts.tokens,
                            event_cutoff_,
@@ -196,6 +200,9 @@ void ServerRole::build_fronts(RoleParts& parts) {
     clients_.local().add_loop(front->loop());
   }
   Front& first = *fronts_.front();
+  clients_.find_unpermitted_with([front = &first.context()] {
+    return run_on(front->loop, daemon::zookeeper::find_unpermitted_clients(front));
+  });
   problems_.emplace(parts, *server_, first.context());
   for (const auto& front : fronts_) front->context().problems = &problems_->monitor();
   dns_directory_.ask_elsewhere_through(first.upstream());
@@ -212,11 +219,14 @@ void ServerRole::build_zookeeper_port(const RoleParts& parts) {
   std::vector<daemon::AccessContext*> contexts;
   contexts.reserve(fronts_.size());
   for (const auto& front : fronts_) contexts.push_back(&front->context());
+  daemon::zookeeper::PortSetting setting =
+      zookeeper_setting(parts.config, parts.identity, server_->raft_control(), server_->replica());
+  if (!setting.options.requires_tls) setting.optional_tls = issued_tls_.get();
+  daemon::zookeeper::add_keytab_job(parts.jobs, setting.kerberos);
   zookeeper_port_.emplace(
       daemon::zookeeper::PortGroup::Parts{main_, changes_, server_->zookeeper_timers(),
                                           large_reads_},
-      zookeeper_setting(parts.config, parts.identity, server_->raft_control(), server_->replica()),
-      contexts);
+      std::move(setting), contexts);
   server_->zookeeper_watches().attach(*zookeeper_port_);
 }
 
@@ -282,6 +292,7 @@ void ServerRole::serve(std::vector<HttpSocket> sockets) {
 void ServerRole::add(std::vector<HttpSocket> sockets) {
   std::vector<HttpSocket> others;
   for (HttpSocket& socket : sockets) {
+    if (socket.tls == nullptr && socket.protocol != Protocol::http) socket.tls = issued_tls_;
     if (socket.protocol == Protocol::zookeeper) {
       zookeeper_port_->serve(socket.descriptor, std::move(socket.tls));
     } else {

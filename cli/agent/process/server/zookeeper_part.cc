@@ -45,8 +45,11 @@ daemon::ZkAdvertise zookeeper_addresses(const AgentConfig& config, const Identit
     if (port <= 0) return std::string();
     return join_host_port(advertised_among(config.zookeeper_addresses, identity), port);
   };
-  return {identity.node_id, address_of(config.ports.zookeeper),
-          address_of(config.ports.zookeeper_tls)};
+  const Ports& ports = config.ports;
+  if (!config.zookeeper.requires_tls)
+    return {identity.node_id, address_of(ports.zookeeper), address_of(ports.zookeeper_tls)};
+  return {identity.node_id, "",
+          address_of(ports.zookeeper_tls > 0 ? ports.zookeeper_tls : ports.zookeeper)};
 }
 
 daemon::Advertisement zookeeper_advertisement(const daemon::ZkAdvertise& addresses) {
@@ -67,8 +70,11 @@ daemon::zookeeper::PortSetting zookeeper_setting(const AgentConfig& config,
                                                  const Identity& identity,
                                                  const daemon::RaftControl& raft,
                                                  const daemon::Replica& replica) {
-  return {config.zookeeper, config.ports.zookeeper, config.ports.zookeeper_tls,
-          [&raft, &replica, self = identity.node_id] { return ensemble_of(raft, replica, self); }};
+  return {config.zookeeper,
+          config.ports.zookeeper,
+          config.ports.zookeeper_tls,
+          [&raft, &replica, self = identity.node_id] { return ensemble_of(raft, replica, self); },
+          {config.zookeeper.kerberos, identity.data_dir + "/kerberos.rcache"}};
 }
 
 }  // namespace conclave::cli
