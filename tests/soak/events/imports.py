@@ -23,6 +23,11 @@ def consul_moves_in(run, rnd):
     await_grace(run)
 
 
+def revoke_leases(etcd):
+    for lease in etcd.call("LeaseLeases").get("leases", []):
+        code_of(etcd.call, "LeaseRevoke", ID=lease["ID"])
+
+
 @event(EVERYTHING, replaces="etcd", stops="etcd", unless="secured")
 def etcd_moves_in(run, rnd):
     """The etcd keyspace is copied to another cluster, emptied, and imported again."""
@@ -30,13 +35,34 @@ def etcd_moves_in(run, rnd):
     other = Datacenter(run.site, "dc1", 1, prefix="etcd-").start()
     theirs = other.servers[0].etcd_address
     with Etcd(ours) as etcd:
-        for lease in etcd.call("LeaseLeases").get("leases", []):
-            code_of(etcd.call, "LeaseRevoke", ID=lease["ID"])
+        revoke_leases(etcd)
         run.cluster.operate("import", "-once", f"etcd://{ours}", f"etcd://{theirs}")
         etcd.call("DeleteRange", **ALL_KEYS)
     run.cluster.operate("import", "-once", f"etcd://{theirs}", f"etcd://{ours}")
     other.destroy()
     run.features.workloads.pop("etcd-client", None)  # An import does not copy the history.
+
+
+@event(EVERYTHING, replaces="etcd", stops="etcd")
+def etcd_moves_by_file(run, rnd):
+    """The etcd keyspace is exported in etcd's format, emptied, and imported from that file."""
+    file = run.site.scratch / f"{run.step.name}-etcd.db"
+    ours = rnd.choice(run.cluster.servers).etcd_address
+    with Etcd(ours, run.cluster.token) as etcd:
+        revoke_leases(etcd)
+        run.cluster.operate("export", "etcd", file)
+        etcd.call("DeleteRange", **ALL_KEYS)
+    run.cluster.operate("import", file, f"etcd://{ours}")
+    run.features.workloads.pop("etcd-client", None)  # The history up to the delete is not copied.
+
+
+@event(EVERYTHING, replaces="zookeeper", stops="zookeeper")
+def zookeeper_moves_by_files(run, rnd):
+    """The tree is exported in ZooKeeper's format, and imported from those files."""
+    folder = run.site.scratch / f"{run.step.name}-zookeeper"
+    run.cluster.operate("export", "zookeeper", folder)
+    run.cluster.operate("import", "zookeeper", "-overwrite", "-snapshot-is-last", folder)
+    await_grace(run)
 
 
 @event("operator", replaces="zookeeper", stops="zookeeper")
