@@ -29,6 +29,7 @@ CONFIG
 start_zookeeper() {  # number [options of java]
   "${JAVA[@]}" -Xmx200m "${@:2}" -cp "$PACKAGES/zookeeper/*" \
     org.apache.zookeeper.server.quorum.QuorumPeerMain "$SCRATCH/z$1.cfg" >>"$SCRATCH/z$1.log" 2>&1 &
+  # shellcheck disable=SC2034  # The harness reads it.
   PID[z$1]=$!
 }
 
