@@ -239,6 +239,18 @@ class Following(WithServer):
         follower.finish()
         self.assertEqual(self.client().children("/"), ["a", "zookeeper"])
 
+    def test_the_port_stays_closed_while_an_idle_zookeeper_runs(self):
+        folder = self.ensemble(creation("/a"))
+        config = scratch_directory(self) / "zoo.cfg"
+        config.write_text(f"dataDir={folder}\n")
+        follower = Follower(self, folder)
+        # The process has the arguments of a server, and no file open.
+        with subprocess.Popen(["sh", "-c", "read -r _", "org.apache.zookeeper.server.Main",
+                               "zoo.cfg"], cwd=config.parent, stdin=subprocess.PIPE):
+            follower.process.send_signal(signal.SIGINT)
+            follower.wait_for("ZooKeeper still runs")
+        follower.finish()
+
     def test_an_aborted_import_does_not_report_success(self):
         follower = Follower(self, self.ensemble(creation("/a")))
         self.run_import("-abort")

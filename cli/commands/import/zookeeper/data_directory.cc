@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <algorithm>
 #include <charconv>
+#include <filesystem>
 #include <limits>
 #include <map>
 #include <ostream>
@@ -23,6 +24,7 @@ namespace conclave::cli {
 namespace {
 
 constexpr std::size_t zk_file_bytes_max = std::size_t{1} << 40;
+constexpr std::size_t zoo_cfg_bytes_max = 1 << 20;
 constexpr std::size_t log_step_bytes = 64 << 10;
 /// A log can look damaged if the server writes to it while it is read.
 constexpr int log_reads_max = 3;
@@ -93,6 +95,27 @@ bool is_writer_of(const std::string& link, const struct stat& file) {
   if (::lstat(link.c_str(), &found) != 0 || (found.st_mode & S_IWUSR) == 0) return false;
   return ::stat(link.c_str(), &found) == 0 && found.st_dev == file.st_dev &&
          found.st_ino == file.st_ino;
+}
+
+/// Whether the process is a ZooKeeper whose configuration names that directory. A server that has
+/// logged nothing since its start has no file open.
+bool is_server_of(const std::string& process, const std::string& data_dir) {
+  namespace fs = std::filesystem;
+  const std::string line = read_file(process + "/cmdline", zoo_cfg_bytes_max).value_or("");
+  if (!line.contains("org.apache.zookeeper.server.")) return false;
+  const fs::path home = process + "/cwd";
+  std::error_code unknown;
+  for (const auto word : std::views::split(line, '\0')) {
+    const fs::path path = home / std::string_view(word);
+    if (!fs::is_regular_file(path, unknown)) continue;
+    const auto source = read_zoo_cfg(read_file(path, zoo_cfg_bytes_max).value_or(""));
+    if (!source) continue;
+    const fs::path named = home / source->data_dir;
+    if (fs::equivalent(named, data_dir, unknown) ||
+        fs::equivalent(named / "version-2", data_dir, unknown))
+      return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -256,15 +279,16 @@ Result<void> ZooKeeperFiles::catch_up(bool to_the_end) {
   return check_match();
 }
 
-bool ZooKeeperFiles::is_being_written() const {
+bool ZooKeeperFiles::is_in_use() const {
   struct stat file{};
-  if (!log_ || ::stat(log_->path.c_str(), &file) != 0) return false;
+  const bool has_log = log_ && ::stat(log_->path.c_str(), &file) == 0;
   const std::vector<std::string> none;
   for (const std::string& process : list_directory("/proc").value_or(none)) {
     if (!is_decimal(process)) continue;
+    if (is_server_of("/proc/" + process, source_.data_dir)) return true;
     const std::string folder = "/proc/" + process + "/fd/";
     for (const std::string& number : list_directory(folder).value_or(none)) {
-      if (is_writer_of(folder + number, file)) return true;
+      if (has_log && is_writer_of(folder + number, file)) return true;
     }
   }
   return false;

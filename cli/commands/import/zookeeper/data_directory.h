@@ -37,8 +37,9 @@ class ZooKeeperFiles {
   /// it, to find damage. After an error, the tree is of no use: the server may have dropped
   /// proposals, or received a snapshot from its leader. Call read() again.
   Result<void> catch_up(bool to_the_end = false);
-  /// Whether a process that this one can see has the newest log open for writing.
-  bool is_being_written() const;
+  /// Whether a process that this one can see is the server of these files, or writes the newest
+  /// log.
+  bool is_in_use() const;
 
   DataTree& tree() { return replay_.tree(); }
   const DataTree& tree() const { return replay_.tree(); }

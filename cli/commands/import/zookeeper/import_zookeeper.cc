@@ -90,6 +90,8 @@ class ZooKeeperImport {
     CONCLAVE_TRY(upload_.send({.begins = true, .overwrites = plan_.overwrites}));
     const Result<void> done = replace_tree();
     if (done || done.error().reason == Reason::no_import) return done;
+    if (const auto now = upload_.describe("/"); now && !now->is_importing)
+      return refuse(done.error().message + ". Another import has finished, so the port is open");
     return fail(done.error().code,
                 done.error().message +
                     ". The port stays closed: run the import again, or end it with `conclave "
@@ -217,11 +219,11 @@ class ZooKeeperImport {
     return {};
   }
 
-  /// Returns whether ZooKeeper still runs: it has its log open, or the log grows.
+  /// Returns whether ZooKeeper still runs: its process is there, or the log grows.
   Result<bool> copy_until_stopped() {
     std::optional<std::uint64_t> zxid;
     const auto is_running = [&]() -> Result<bool> {
-      const bool is_open = files_.is_being_written();
+      const bool is_open = files_.is_in_use();
       CONCLAVE_TRY(copy_changes());
       return std::exchange(zxid, files_.tree().zxid()) != files_.tree().zxid() || is_open;
     };
