@@ -69,7 +69,7 @@ struct Survey {
       facts.leases.push_back({lease.id, lease.ttl});
     } else if (table == Table::etcd_log) {
       CONCLAVE_TRY_ASSIGN(const Place place, checked_place(key));
-      if (place.revision > summary.compacted || place < summary.swept) return {};
+      if (place.revision >= summary.first_watchable() || place < summary.swept) return {};
       CONCLAVE_TRY_ASSIGN(const auto entry, api::decode_record<LogEntry>(row));
       replaced.insert(entry.previous);
     }
@@ -111,9 +111,7 @@ Result<Exported> export_keyspace(const Descriptor& state, const Descriptor& targ
         CONCLAVE_TRY_ASSIGN(const Place place, checked_place(key));
         if (place >= summary.present() || survey.replaced.contains(place)) return {};
         CONCLAVE_TRY_ASSIGN(const auto entry, api::decode_record<LogEntry>(row));
-        // What it deleted is left out, and some releases of etcd do not start with a deletion
-        // alone.
-        if (entry.version == 0 && place.revision <= summary.compacted) return {};
+        if (entry.version == 0 && place.revision < summary.first_watchable()) return {};
         return writer.add(key_value_of(place, entry));
       }));
   CONCLAVE_TRY_ASSIGN(const std::uint64_t size, writer.finish(survey.facts));
