@@ -162,7 +162,8 @@ void Exchange::consume(std::size_t bytes) {
   for (std::size_t left = bytes; left > 0 && !messages_.empty();) {
     const std::size_t part = std::min(left, messages_.front().unsent_bytes);
     left -= part;
-    if ((messages_.front().unsent_bytes -= part) == 0) messages_.pop_front();
+    messages_.front().unsent_bytes -= part;
+    if (messages_.front().unsent_bytes == 0) messages_.pop_front();
   }
   const bool was_congested = is_congested();
   sent_ += bytes;

@@ -44,7 +44,7 @@ Result<SavedState> unpack(const std::function<Result<void>(api::ArchiveReader&)>
   SavedState state;
   CONCLAVE_TRY_ASSIGN(state.file, temporary_file());
   api::ArchiveReader reader({}, [&state](std::string_view bytes) {
-    return write_all(state.file.get(), bytes, "the unpacked state");
+    return write_all(state.file.get(), bytes, "the unpacked state in $TMPDIR");
   });
   CONCLAVE_TRY(feed(reader));
   CONCLAVE_TRY_ASSIGN(state.meta, reader.finish());
@@ -62,13 +62,15 @@ Result<SavedState> unpack_snapshot(const std::string& path) {
 Result<Descriptor> exported_state(const Invocation& call) {
   const auto download = [&](api::ArchiveReader& reader) -> Result<void> {
     Progress progress(call.err, "Reading");
+    Result<void> fed;
     const auto sink = [&](std::string_view bytes) {
       progress.add(bytes.size());
-      return reader.feed(bytes);
+      return fed = reader.feed(bytes);
     };
-    CONCLAVE_TRY_ASSIGN(const api::ClientResponse response,
-                        call.client().transfer("GET", "/v1/snapshot", {.sink = sink}));
-    if (response.status != 200) return std::unexpected(unexpected_response(response));
+    const auto response = call.client().transfer("GET", "/v1/snapshot", {.sink = sink});
+    CONCLAVE_TRY(fed);
+    if (!response) return std::unexpected(response.error());
+    if (response->status != 200) return std::unexpected(unexpected_response(*response));
     return {};
   };
   const auto file = call.flags.value("snapshot");

@@ -104,7 +104,8 @@ Result<std::uint64_t> Writer::end_tree(Tree& tree) {
       branch.push_back(std::move(child));
       // bbolt asserts that every branch has two children.
       const bool is_full = bytes > written_page_bytes * 3 / 4 && branch.size() >= 2;
-      if (--left != 0 && (!is_full || left == 1)) continue;
+      --left;
+      if (left != 0 && (!is_full || left == 1)) continue;
       CONCLAVE_TRY_ASSIGN(Element written, write_page(branch_page, 0, std::exchange(branch, {})));
       parents.push_back(std::move(written));
       bytes = header_bytes;

@@ -121,6 +121,17 @@ class Files(Case):
         self.imports(other, self.file)
         self.assert_as_recorded(other)
 
+    def test_an_export_has_the_deletes_that_can_still_be_watched(self):
+        server = self.serve()
+        for key in ("early", "late"):
+            server.anyone.put(key)
+            revision = server.anyone.call("DeleteRange", key=key)["header"]["revision"]
+        server.anyone.call("Compact", revision=revision)
+        self.assertEqual(server.run("export", "etcd", self.file + "2").returncode, 0)
+        content = pathlib.Path(self.file + "2").read_bytes()
+        self.assertIn(revision.to_bytes(8) + b"_" + bytes(8) + b"t\n\4late", content)
+        self.assertNotIn(b"early", content)
+
     def test_a_second_etcd_goes_below_a_prefix(self):
         server = self.serve()
         server.anyone.put("own", "1")
@@ -141,7 +152,8 @@ class Running(Case):
                                    stdin=subprocess.DEVNULL)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
-        eventually(lambda: output.seek(0) or "Ctrl-C" in output.read(), "no copy")
+        process.printed = lambda: output.seek(0) or output.read()
+        eventually(lambda: "Ctrl-C" in process.printed(), "no copy")
         return process
 
     def test_the_destination_is_never_more_open_than_the_source(self):
@@ -171,10 +183,24 @@ class Running(Case):
         self.assertIn("-abort", self.imports(new, "-user", ROOT, self.file, code=1))
         self.assertIn("Deleted 1100 keys", self.imports(new, "-abort", "-user", ROOT))
         self.assertEqual(self.user(new).call("Range", **ALL_KEYS).get("kvs"), None)
+        self.assertEqual(self.user(new).call("UserList")["users"], ["ann", "root"])
+        unread = new.run("import", "-once", "-from-user", ROOT, old.url, new.url,
+                         environment={"TMPDIR": str(self.folder / "missing")})
+        self.assertIn("cannot read the source's users", unread.stderr)
         self.imports(new, "-once", "-from-user", ROOT, old.url)
         self.assertIn("no unfinished", self.imports(new, "-abort", "-user", ROOT, code=1))
         self.assertEqual(self.user(new).call("Range", count_only=True, **ALL_KEYS)["count"], 1100)
         self.assertEqual(self.user(new).call("UserList")["users"], ["ann", "root"])
+
+    def test_the_later_of_two_imports_does_not_advise_deleting_the_keys(self):
+        old, new = self.serve(), self.serve()
+        old.anyone.put("key")
+        process = self.follow(old.url, new.url)
+        self.imports(new, "-once", old.url)
+        process.send_signal(signal.SIGINT)
+        self.assertEqual(process.wait(120), 1)
+        self.assertNotIn("delete", process.printed())
+        self.assertIn("as after another import", process.printed())
 
     def test_limits_are_checked_before_the_first_write(self):
         old = self.serve({"etcd": {"max_request_bytes": 3 << 20}})

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 #include "api/etcd/interval.h"
 #include "base/core/text.h"
@@ -136,8 +137,13 @@ Result<void> AccessCopy::update(const api::etcd::StoredAccess& source) {
 }
 
 Result<void> AccessCopy::end() {
-  if (!std::exchange(has_own_user_, false)) return {};
-  CONCLAVE_TRY(call_auth(to_, "UserDelete", api::etcd::NameRequest{import_user}));
+  return std::exchange(has_own_user_, false) ? delete_import_user(to_) : Result<void>();
+}
+
+Result<void> delete_import_user(EtcdStore& store) {
+  const api::etcd::NameRequest user{import_user};
+  if (call_auth<api::etcd::RolesResponse>(store, "UserGet", user))
+    CONCLAVE_TRY(call_auth(store, "UserDelete", user));
   return {};
 }
 

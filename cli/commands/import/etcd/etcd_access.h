@@ -2,6 +2,9 @@
 
 /// Gives a Conclave the users and roles of an etcd, through the Auth service.
 
+#include <string>
+#include <vector>
+
 #include "api/formats/etcd/schema.h"
 #include "base/core/result.h"
 #include "cli/commands/import/etcd/etcd_store.h"
@@ -32,6 +35,8 @@ class AccessCopy {
   bool has_own_user_ = false;
 };
 
+/// Deletes the user that an interrupted import has left, if there is one.
+Result<void> delete_import_user(EtcdStore& store);
 /// The names of the users, without the one that an interrupted import has left.
 Result<std::vector<std::string>> list_etcd_users(EtcdStore& store);
 

@@ -10,6 +10,7 @@
 #include "base/core/humanize.h"
 #include "cli/commands/client_flags.h"
 #include "cli/commands/import/consul/import_run.h"
+#include "cli/commands/import/etcd/etcd_access.h"
 #include "cli/commands/import/etcd/etcd_copy.h"
 
 namespace conclave::cli {
@@ -26,7 +27,9 @@ Result<EtcdCredentials> credentials_of(Terminal& terminal, const ParsedFlags& fl
       terminal.environment(is_source ? "CONCLAVE_IMPORT_FROM_USER" : "CONCLAVE_IMPORT_USER");
   EtcdCredentials credentials{.user = flags.value(prefix + "user").value_or(user.value_or("")),
                               .token = is_source ? flags.text("from-token") : options.token,
-                              .tls = options.tls};
+                              .tls = options.tls,
+                              .flags = is_source ? "-from-user, -from-client-cert and -from-token"
+                                                 : "-user, -client-cert and -token"};
   TlsOptions& tls = credentials.tls;
   tls.ca_file = flags.value(prefix + "ca-file").value_or(tls.ca_file);
   tls.certificate_file = flags.value(prefix + "client-cert").value_or(tls.certificate_file);
@@ -77,6 +80,7 @@ Result<int> finish_etcd_import(Terminal& terminal, EtcdDestination& to) {
   const bool lacked_keys = !to.store.header();
   CONCLAVE_TRY_ASSIGN(const std::int64_t revision, send_import(to.store, {.finishes = true}));
   terminal.out << fmt::format("{} accepts writes, at revision {}.\n", to.store.address(), revision);
+  CONCLAVE_TRY(delete_import_user(to.store));
   // The revision rises only if finishing has published one that was not copied completely.
   if (!lacked_keys && revision == to.revision) return exit_ok;
   terminal.out << "Keys are missing: the import ended before it had copied a whole revision. If "
@@ -104,6 +108,7 @@ Result<int> abort_etcd_import(Terminal& terminal, EtcdDestination& to) {
     if (!revoked && revoked.error().code != ErrorCode::failed)
       return std::unexpected(revoked.error());
   }
+  CONCLAVE_TRY(delete_import_user(to.store));
   terminal.out << fmt::format(
       "Deleted {}. {} is empty and accepts writes. Users and roles stay as they are.\n",
       counted(to.status->keys, "key"), to.store.address());

@@ -82,7 +82,7 @@ Result<api::GrpcStatus> save_stream(EtcdStore& store, std::string_view path,
   for (;;) {
     const auto part = store.client().receive<api::etcd::SnapshotResponse>(*stream);
     const auto written =
-        part ? write_all(file.get(), part->blob, "a temporary file") : Result<void>();
+        part ? write_all(file.get(), part->blob, "a temporary file in $TMPDIR") : Result<void>();
     if (part && written) continue;
     store.client().close(*stream);
     if (!written) return std::unexpected(written.error());
@@ -99,7 +99,7 @@ Result<EtcdFile> read_etcd_file(const std::string& path) {
     CONCLAVE_TRY(check_wal(member, file.snapshot.applied_index));
     return file;
   }
-  if (path_exists(path + "/.")) {
+  if (path_exists(path + "/.") || path.ends_with(".cfg")) {
     return refuse(path +
                   " is not a data directory of etcd: it has no member/snap/db. For ZooKeeper's, "
                   "run `conclave import zookeeper`");
@@ -121,7 +121,7 @@ Result<EtcdFile> download_etcd_file(EtcdStore& store, const std::string& directo
   if (saved && saved->snapshot.has_checksum) return saved;
   char first = 0;
   if (read_at(file.get(), {&first, 1}, 0, path) && first == gzip_magic.front())
-    return refuse(store.address() + " does not give snapshots in etcd's format");
+    return fail(ErrorCode::not_allowed, store.address() + " gives no snapshot in etcd's format");
   return std::unexpected(store.error_of(end));
 }
 

@@ -20,7 +20,8 @@ struct EtcdFile {
 /// has open is refused, and so is a directory whose WAL has writes that its database lacks.
 Result<EtcdFile> read_etcd_file(const std::string& path);
 
-/// Saves a snapshot of the store to a file without a name in `directory`. It needs root.
+/// Saves a snapshot of the store to a file without a name in `directory`. It needs root. A
+/// Conclave 0.3.0, which has only its own format, fails with ErrorCode::not_allowed.
 Result<EtcdFile> download_etcd_file(EtcdStore& store, const std::string& directory);
 
 }  // namespace conclave::cli

@@ -109,10 +109,10 @@ Error EtcdStore::error_of(const api::GrpcStatus& status) const {
                          : status.code == api::GrpcCode::unimplemented ? ErrorCode::not_found
                          : needs_credentials                           ? ErrorCode::denied
                                                                        : ErrorCode::failed;
-  const char* const hint = needs_credentials ? "; see -from-user, -from-token, -user and -token"
-                           : reason_of_text(status.message) == Reason::value_too_large
-                               ? "; the destination needs a higher etcd.max_request_bytes"
-                               : "";
+  std::string hint;
+  if (needs_credentials) hint = "; it needs what root may: see " + std::string(credentials_.flags);
+  if (reason_of_text(status.message) == Reason::value_too_large)
+    hint = "; the destination needs a higher etcd.max_request_bytes";
   return {code, address_ + ": " + status.message + hint};
 }
 

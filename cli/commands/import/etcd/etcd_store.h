@@ -30,6 +30,7 @@ struct EtcdCredentials {
   std::string user;   ///< "name:password"; "" = none.
   std::string token;  ///< A Conclave token; "" = none.
   TlsOptions tls;
+  std::string_view flags = {};  ///< Those that give them, for errors.
 };
 
 class EtcdStore {

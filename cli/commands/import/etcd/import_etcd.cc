@@ -90,8 +90,8 @@ class EtcdImport {
     }
     AccessCopy access(to_.store);
     const auto copied = keeps_revisions_ ? mirror(facts, access) : copy_once();
-    if (!copied && keeps_revisions_) advise_on_failure();
-    if (!copied) return std::unexpected(copied.error());
+    if (!copied)
+      return std::unexpected(keeps_revisions_ ? with_advice(copied.error()) : copied.error());
     CONCLAVE_TRY_ASSIGN(const int code, compare(*copied));
     CONCLAVE_TRY(access.end());
     return code;
@@ -166,7 +166,11 @@ class EtcdImport {
     // Users that are not in force at the source must not come into force by the move.
     if (is_destination_closed && !facts.has_authentication) return {};
     auto access = from_.access();
-    if (is_outage(access)) return std::unexpected(access.error());
+    // Only a source that cannot tell is an excuse. Stale users at the destination would let clients
+    // in that the source refuses.
+    const bool cannot_tell = !access && (access.error().code == ErrorCode::denied ||
+                                         access.error().code == ErrorCode::not_allowed);
+    if (!access && !cannot_tell) return fail("cannot read the source's users", access.error());
     if (!access && facts.has_authentication) facts.why_no_access = access.error().message;
     if (access && access->users.size() + access->roles.size() > 0)
       facts.access = std::move(*access);
@@ -245,11 +249,20 @@ class EtcdImport {
     return Copied{from_.revision(), reached};
   }
 
-  void advise_on_failure() {
-    terminal_.err << fmt::format(
-        "{0} refuses writes until an import has ended. Run this one again, drop its keys with "
-        "`conclave import -abort {0}`, or keep them with `conclave import -finish {0}`.\n",
-        to_.store.address());
+  Error with_advice(const Error& error) {
+    const auto now = to_.store.call<api::etcd::ImportStatus>(api::etcd::import_status_path,
+                                                             api::etcd::EmptyMessage{});
+    if (now && now->import_source == 0 && now->keys + now->leases > 0) {
+      return {ErrorCode::conflict,
+              to_.store.address() + " has keys and is open for writes, as after another import"};
+    }
+    if (!now || now->import_source == from_.id()) {
+      terminal_.err << fmt::format(
+          "{0} refuses writes until an import has ended. Run this one again, drop its keys with "
+          "`conclave import -abort {0}`, or keep them with `conclave import -finish {0}`.\n",
+          to_.store.address());
+    }
+    return error;
   }
 
   Result<int> compare(Copied copied) {
@@ -298,7 +311,8 @@ Result<int> end_etcd_import(Terminal& terminal, const ParsedFlags& flags) {
 bool names_etcd(const std::string& source) {
   if (source.contains("://")) return is_etcd_address(source) || source.contains(',');
   return source.starts_with('/') || source.starts_with('.') || source.ends_with(".db") ||
-         (path_exists(source) && (!path_exists(source + "/.") || path_exists(source + "/member")));
+         (path_exists(source) && (!path_exists(source + "/.") || path_exists(source + "/member") ||
+                                  path_exists(source + "/version-2")));
 }
 
 bool answers_as_etcd(Terminal& terminal, const ParsedFlags& flags, const std::string& url) {
