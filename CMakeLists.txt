@@ -32,8 +32,8 @@ foreach(folder
     daemon/http
     agent/rules agent/local agent/acl agent/link agent/checks agent/sync agent/dns agent/http
     daemon/dns
-    cli/agent/sockaddr cli/agent/discover cli/agent/config cli/commands cli/offline
-    cli/convert cli/agent/process
+    cli/agent/sockaddr cli/agent/discover cli/agent/config cli/peer_files cli/commands
+    cli/offline cli/convert cli/agent/process
     packaging tests)
   if(EXISTS "${CMAKE_SOURCE_DIR}/${folder}/CMakeLists.txt")
     add_subdirectory(${folder})

@@ -7,7 +7,7 @@
 
 #include "api/codec/json_string.h"
 #include "base/core/printable.h"
-#include "cli/convert/setting.h"
+#include "cli/peer_files/setting.h"
 
 namespace conclave::cli::convert {
 namespace {

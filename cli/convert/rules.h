@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "cli/convert/conversion.h"
-#include "cli/convert/setting.h"
+#include "cli/peer_files/setting.h"
 
 namespace conclave::cli::convert {
 

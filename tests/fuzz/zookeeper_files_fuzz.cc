@@ -1,5 +1,5 @@
 // Fuzzes the readers of ZooKeeper's files. The input is a flag byte, the size of a snapshot in two
-// bytes, the snapshot and a log. The snapshot may be compressed, and is also read as a zoo.cfg.
+// bytes, the snapshot and a log. The snapshot may be compressed.
 // With the flag, checksums are corrected first, so that mutations get past them. What is accepted
 // must be a tree that a server can hold.
 
@@ -13,7 +13,7 @@
 #include "api/zookeeper/path.h"
 #include "base/core/assert.h"
 #include "base/core/bytes.h"
-#include "cli/commands/import/zookeeper/data_directory.h"
+#include "cli/commands/import/zookeeper/log_replay.h"
 #include "cli/commands/import/zookeeper/preflight.h"
 #include "cli/commands/import/zookeeper/snapshot_format.h"
 #include "tests/fuzz/input.h"
@@ -87,7 +87,6 @@ void check(std::string_view bytes) {
   Input input(bytes);
   const bool corrects = (input.byte() & 1) != 0;
   const std::string_view given = input.take(input.below(1 << 16));
-  std::ignore = cli::read_zoo_cfg(given);
   std::string snapshot = cli::unsnap_snapshot(given).value_or(
       cli::gunzip_snapshot(given).value_or(std::string(given)));
   std::string log(input.rest());

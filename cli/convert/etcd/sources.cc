@@ -6,8 +6,8 @@
 
 #include "base/core/text.h"
 #include "cli/convert/etcd/yaml_file.h"
-#include "cli/convert/formats/formats.h"
 #include "cli/convert/rules.h"
+#include "cli/peer_files/formats.h"
 
 namespace conclave::cli::convert {
 namespace {

@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "base/core/text.h"
-#include "cli/convert/formats/cursor.h"
-#include "cli/convert/formats/formats.h"
+#include "cli/peer_files/cursor.h"
+#include "cli/peer_files/formats.h"
 
 namespace conclave::cli::convert {
 namespace {

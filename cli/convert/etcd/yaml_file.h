@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/core/result.h"
-#include "cli/convert/setting.h"
+#include "cli/peer_files/setting.h"
 
 namespace conclave::cli::convert {
 

@@ -7,10 +7,10 @@
 
 #include "base/core/duration.h"
 #include "base/core/text.h"
-#include "cli/convert/formats/formats.h"
 #include "cli/convert/rules.h"
 #include "cli/convert/zookeeper/members.h"
 #include "cli/convert/zookeeper/security.h"
+#include "cli/peer_files/formats.h"
 
 namespace conclave::cli::convert {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "base/core/result.h"
 #include "cli/convert/conversion.h"
-#include "cli/convert/setting.h"
+#include "cli/peer_files/setting.h"
 
 namespace conclave::cli::convert {
 

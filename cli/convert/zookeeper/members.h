@@ -8,7 +8,7 @@
 
 #include "base/core/host_port.h"
 #include "base/core/result.h"
-#include "cli/convert/setting.h"
+#include "cli/peer_files/setting.h"
 
 namespace conclave::cli::convert {
 

@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "base/core/text.h"
-#include "cli/convert/formats/formats.h"
 #include "cli/convert/rules.h"
+#include "cli/peer_files/formats.h"
 
 namespace conclave::cli::convert {
 namespace {

@@ -226,7 +226,7 @@ class Reading(unittest.TestCase):
         for log in self.files.logs:
             log.rename(log_dir / log.name)
         config.write_text(f"\ufeffdataDir = {self.files.data_dir} \r\n#dataDir=/none\r\n"
-                          f"\tdataLogDir:{log_dir}", encoding="utf-8")
+                          f"\tdataLogDir:{log_dir}", encoding="utf-16-le")
         self.check_all_is_read(self.read(config))
         config.write_text("tickTime=2000\n")
         self.assertIn("no zoo.cfg with a dataDir", self.read(config, code=1))

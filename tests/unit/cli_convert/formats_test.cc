@@ -1,4 +1,4 @@
-#include "cli/convert/formats/formats.h"
+#include "cli/peer_files/formats.h"
 #include "cli/agent/config/foreign_files.h"
 #include "tests/unit/cli_convert/converted.h"
 

@@ -19,12 +19,13 @@
 #include "cli/commands/command.h"
 #include "cli/commands/import/zookeeper/snapshot_format.h"
 #include "cli/commands/progress.h"
+#include "cli/peer_files/formats.h"
 
 namespace conclave::cli {
 namespace {
 
 constexpr std::size_t zk_file_bytes_max = std::size_t{1} << 40;
-constexpr std::size_t zoo_cfg_bytes_max = 1 << 20;
+constexpr std::size_t command_line_bytes_max = 1 << 20;
 constexpr std::size_t log_step_bytes = 64 << 10;
 /// A log can look damaged if the server writes to it while it is read.
 constexpr int log_reads_max = 3;
@@ -101,14 +102,14 @@ bool is_writer_of(const std::string& link, const struct stat& file) {
 /// logged nothing since its start has no file open.
 bool is_server_of(const std::string& process, const std::string& data_dir) {
   namespace fs = std::filesystem;
-  const std::string line = read_file(process + "/cmdline", zoo_cfg_bytes_max).value_or("");
+  const std::string line = read_file(process + "/cmdline", command_line_bytes_max).value_or("");
   if (!line.contains("org.apache.zookeeper.server.")) return false;
   const fs::path home = process + "/cwd";
   std::error_code unknown;
   for (const auto word : std::views::split(line, '\0')) {
     const fs::path path = home / std::string_view(word);
     if (!fs::is_regular_file(path, unknown)) continue;
-    const auto source = read_zoo_cfg(read_file(path, zoo_cfg_bytes_max).value_or(""));
+    const auto source = read_zoo_cfg(path);
     if (!source) continue;
     const fs::path named = home / source->data_dir;
     if (fs::equivalent(named, data_dir, unknown) ||
@@ -120,18 +121,16 @@ bool is_server_of(const std::string& process, const std::string& data_dir) {
 
 }  // namespace
 
-Result<ZooKeeperSource> read_zoo_cfg(std::string_view text) {
-  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
-  if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
-  std::map<std::string_view, std::string> values;
-  for (const auto piece : std::views::split(text, '\n')) {
-    const std::string_view line = trim_spaces(std::string_view(piece));
-    const std::string_view key = line.substr(0, line.find_first_of("=: \t"));
-    std::string_view value = trim_spaces(line.substr(key.size()));
-    if (value.starts_with('=') || value.starts_with(':')) value = trim_spaces(value.substr(1));
-    values[key] = value;
-  }
-  if (values["dataDir"].empty()) return refuse("it is no directory, and no zoo.cfg with a dataDir");
+Result<ZooKeeperSource> read_zoo_cfg(const std::string& path) {
+  const auto read = [](const std::string& name) {
+    return read_file(name, convert::source_bytes_max);
+  };
+  CONCLAVE_TRY_ASSIGN(const std::string text, convert::read_text(read, path));
+  CONCLAVE_TRY_ASSIGN(const auto settings, convert::parse_properties(text, path));
+  std::map<std::string, std::string> values;
+  for (const convert::Setting& setting : settings) values[setting.name] = setting.value;
+  if (values["dataDir"].empty())
+    return refuse(path + " is no directory, and no zoo.cfg with a dataDir");
   return ZooKeeperSource{
       .data_dir = values["dataDir"],
       .log_dir = values["dataLogDir"].empty() ? values["dataDir"] : values["dataLogDir"],

@@ -24,8 +24,8 @@ struct ZooKeeperSource {
   bool skips_acl = false;         ///< Its zoo.cfg turns ACLs off.
 };
 
-/// Takes the directories from the text of a zoo.cfg.
-Result<ZooKeeperSource> read_zoo_cfg(std::string_view text);
+/// Takes the directories from a zoo.cfg.
+Result<ZooKeeperSource> read_zoo_cfg(const std::string& path);
 
 class ZooKeeperFiles {
  public:

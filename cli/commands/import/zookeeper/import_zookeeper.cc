@@ -41,8 +41,7 @@ Result<ZooKeeperSource> zookeeper_source(const Invocation& call) {
   ZooKeeperSource source{given.front(), given.back()};
   if (std::error_code unknown;
       given.size() == 1 && std::filesystem::is_regular_file(given.front(), unknown)) {
-    CONCLAVE_TRY_ASSIGN(const std::string text, read_file(given.front(), 1 << 20));
-    CONCLAVE_TRY_ASSIGN(source, in_context(given.front(), read_zoo_cfg(text)));
+    CONCLAVE_TRY_ASSIGN(source, read_zoo_cfg(given.front()));
   }
   source.is_snapshot_last = call.flags.is_on("snapshot-is-last");
   source.ignores_mismatch = call.flags.is_on("ignore-mismatch");

@@ -131,7 +131,7 @@ set_up_conclave() {
     znode_prefix "/kafka" { policy = "write" }
     znode "/" { policy = "read" }'
   accessor=$(query .AccessorID acl/token -X PUT -d '{"Policies": [{"Name": "kafka"}]}')
-  succeeds "Kafka's user gets it" conclave zookeeper identity set -accessor-id "$accessor" sasl:kafka
+  succeeds "its user gets it" conclave zookeeper identity set -accessor-id "$accessor" sasl:kafka
 }
 
 start_import() {  # line-that-it-prints arguments...

@@ -4,7 +4,7 @@
 #include <boost/locale/encoding_utf.hpp>
 
 #include "api/codec/encoding.h"
-#include "cli/convert/formats/formats.h"
+#include "cli/peer_files/formats.h"
 
 namespace conclave::cli::convert {
 namespace {

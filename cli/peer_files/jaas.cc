@@ -4,8 +4,8 @@
 
 #include "api/codec/encoding.h"
 #include "base/core/text.h"
-#include "cli/convert/formats/cursor.h"
-#include "cli/convert/formats/formats.h"
+#include "cli/peer_files/cursor.h"
+#include "cli/peer_files/formats.h"
 
 namespace conclave::cli::convert {
 namespace {

@@ -1,4 +1,4 @@
-#include "cli/convert/setting.h"
+#include "cli/peer_files/setting.h"
 
 #include <fmt/format.h>
 

@@ -1,0 +1,1 @@
+conclave_library(DEPS base_core api_codec fmt::fmt)
