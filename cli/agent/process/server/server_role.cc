@@ -292,7 +292,9 @@ void ServerRole::serve(std::vector<HttpSocket> sockets) {
 void ServerRole::add(std::vector<HttpSocket> sockets) {
   std::vector<HttpSocket> others;
   for (HttpSocket& socket : sockets) {
-    if (socket.tls == nullptr && socket.protocol != Protocol::http) socket.tls = issued_tls_;
+    const bool is_client_port =
+        socket.protocol == Protocol::etcd || socket.protocol == Protocol::zookeeper;
+    if (socket.tls == nullptr && is_client_port) socket.tls = issued_tls_;
     if (socket.protocol == Protocol::zookeeper) {
       zookeeper_port_->serve(socket.descriptor, std::move(socket.tls));
     } else {
