@@ -112,6 +112,7 @@ TEST_F(Import, replays_a_whole_history_once_however_often_it_starts_again) {
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
     Rng rng(seed);
     source = destination = Modelled();
+    destination.apply_to_rows(SetFeatureLevel{bounded_steps_level});
     change_source(rng, 60);
     copied = source.model.revision();
     const std::int64_t base = seed % 2 == 0 ? 1 : copied / 3;
