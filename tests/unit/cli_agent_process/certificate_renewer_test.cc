@@ -26,6 +26,7 @@ class CertificateRenewerTest : public testing::Test {
     AgentConfig config;
     config.data_dir = scratch_.string();
     config.https_tls.verify = false;
+    config.issued_tls.verify = false;
     tls_ = TlsPart::open(config, jobs_).value();
     renewer_ = std::make_unique<CertificateRenewer>(
         jobs_, *tls_, Identity{"id", "127.0.0.1", scratch_.string()}, "name",

@@ -222,11 +222,11 @@ TEST_F(Links, drop_the_oldest_entries_when_too_many_wait) {
   Server a(loop, "a");
   Server b(loop, "b");
   std::vector<Message> messages;
-  for (std::uint64_t i = 1; i <= 20; ++i) messages.push_back(a.message(b, entries(i, 1 << 20)));
+  for (std::uint64_t i = 1; i <= 36; ++i) messages.push_back(a.message(b, entries(i, 1 << 20)));
   a.links->set_peers({a.as_peer(), b.as_peer()});
   a.links->send(std::move(messages));
   EXPECT_EQ(a.metric("consul_raft_links_dropped"), "4");
-  ASSERT_TRUE(until([&] { return b.received.size() == 16; }));
+  ASSERT_TRUE(until([&] { return b.received.size() == 32; }));
   EXPECT_EQ(std::get<AppendEntries>(b.received.at(0).body).entries.at(0).index.value, 5u);
 }
 
