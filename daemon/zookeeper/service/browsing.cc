@@ -55,21 +55,14 @@ std::string why_broken(const AccessContext& context, const ReadRows& rows, const
   return works ? "" : "its token has expired or was deleted";
 }
 
-/// "" if a client with only that identity may use a node, or monitor.
+/// "" if the identity has a token, or if the anonymous token may use a node.
 std::string why_unpermitted(const AccessContext& context, const ReadRows& rows,
                             const IdentityRow& row) {
   const GrantSettings settings = context.settings->grant_settings();
-  if (!settings.enabled) return "";
-  const Nanos now = context.clock.wall_now();
-  const bool has_token = !row.accessor_id.empty();
-  const auto grant = has_token ? grant_of_accessor(rows, row.accessor_id, settings, now)
-                               : grant_of(rows, "", settings, now);
-  if (grant) {
-    const GrantedPermissions granted({*grant}, context.clock);
-    if (granted.allow_any_node() || (has_token && granted.allow_monitoring())) return "";
-  }
-  return has_token ? "its token has no `znode` permission"
-                   : "it has no token, and so no permission: set one with -accessor-id";
+  if (!settings.enabled || !row.accessor_id.empty()) return "";
+  const auto grant = grant_of(rows, "", settings, context.clock.wall_now());
+  if (grant && GrantedPermissions({*grant}, context.clock).allow_any_node()) return "";
+  return "it has no token, and so no permission: set one with -accessor-id";
 }
 
 Result<void> check_operator(AccessContext& context, const Requester& requester) {
