@@ -108,16 +108,12 @@ class Chart(unittest.TestCase):
                 render(values)
 
     def test_an_upgrade_from_0_3_0_changes_no_immutable_field(self):
-        releases = (ROOT / "scripts" / "releases.txt").read_text()
-        commit = releases.partition("\n0.3.0 ")[2].split()[0]
-        archive = subprocess.run(["git", "-C", ROOT, "archive", f"{commit}:packaging/helm"],
-                                 capture_output=True, check=False)
-        if archive.returncode:
-            self.skipTest("this clone lacks release 0.3.0")
+        # The released chart is stored, because a shallow clone lacks the commit of its release.
+        archive = ROOT / "tests" / "packaging" / "chart" / "chart-0.3.0.tar.xz"
         with tempfile.TemporaryDirectory() as scratch:
             old, reused = pathlib.Path(scratch, "old"), pathlib.Path(scratch, "reused")
             old.mkdir()
-            subprocess.run(["tar", "-C", old, "-x"], input=archive.stdout, check=True)
+            subprocess.run(["tar", "-C", old, "-xf", archive], check=True)
             values = yaml.safe_load((old / "values.yaml").read_text())
             values["agent"]["enabled"] = True
             before = immutable(render(values, old))
