@@ -33,7 +33,7 @@ struct WeightsDefinition {
 /// The body of /v1/agent/service/register, and `service` in configuration files.
 struct ServiceDefinition {
   /// For the service mesh, which Conclave does not have.
-  static constexpr std::array<std::string_view, 3> ignored = {"Connect", "Proxy", "Ports"};
+  static constexpr std::array<std::string_view, 2> ignored = {"Connect", "Proxy"};
   std::string kind;
   std::string id;  ///< "" = the name; normalise() fills it.
   std::string name;
@@ -49,6 +49,7 @@ struct ServiceDefinition {
   std::vector<CheckDefinition> checks;
   std::string token;
   std::optional<Locality> locality;
+  std::vector<ServicePort> ports;
 
   friend bool operator==(const ServiceDefinition&, const ServiceDefinition&) = default;
   static constexpr auto fields() {
@@ -63,6 +64,7 @@ struct ServiceDefinition {
         field(0, "TaggedAddresses", &D::tagged_addresses, omit, "tagged_addresses"),
         field(0, "Meta", &D::meta, omit),
         field(0, "Port", &D::port, omit),
+        field(0, "Ports", &D::ports, omit),
         field(0, "SocketPath", &D::socket_path, omit, "socket_path"),
         field(0, "EnableTagOverride", &D::enable_tag_override, omit, "enable_tag_override"),
         field(0, "Weights", &D::weights, omit),
@@ -90,6 +92,7 @@ struct AgentService {
   std::string content_hash;  ///< agent/rules/definitions.h; "" in lists.
   std::string datacenter;
   std::optional<Locality> locality;
+  std::vector<ServicePort> ports;
 
   friend bool operator==(const AgentService&, const AgentService&) = default;
   static constexpr auto fields() {
@@ -102,6 +105,7 @@ struct AgentService {
         field(0, "Tags", &S::tags),
         field(0, "Meta", &S::meta),
         field(0, "Port", &S::port),
+        field(0, "Ports", &S::ports, omit),
         field(0, "Address", &S::address),
         field(0, "SocketPath", &S::socket_path, omit),
         field(0, "TaggedAddresses", &S::tagged_addresses, omit),

@@ -62,6 +62,19 @@ struct ServiceAddress {
   }
 };
 
+/// One of an instance's named ports. The number of the default port is also the instance's Port.
+struct ServicePort {
+  std::string name;
+  std::int64_t port = 0;
+  bool is_default = false;
+
+  friend bool operator==(const ServicePort&, const ServicePort&) = default;
+  static constexpr auto fields() {
+    return FieldTable{field(1, "Name", &ServicePort::name), field(2, "Port", &ServicePort::port),
+                      field(3, "Default", &ServicePort::is_default)};
+  }
+};
+
 /// Where an instance runs, as given at registration.
 struct Locality {
   std::string region;
@@ -89,6 +102,7 @@ struct NodeService {
   std::uint64_t create_index = 0;
   std::uint64_t modify_index = 0;
   std::optional<Locality> locality;
+  std::vector<ServicePort> ports;
 
   friend bool operator==(const NodeService&, const NodeService&) = default;
   static constexpr auto fields() {
@@ -110,12 +124,13 @@ struct NodeService {
         field(12, "CreateIndex", &NodeService::create_index),
         field(13, "ModifyIndex", &NodeService::modify_index),
         field(14, "Locality", &NodeService::locality),
+        field(15, "Ports", &NodeService::ports, Show::omit_empty),
     };
   }
 };
 
-/// How a check registered through /v1/catalog is meant to be run. Conclave stores and returns it
-/// for tools such as Terraform and consul-esm, but does not run such checks.
+/// How a check registered through /v1/catalog is meant to be run: by a tool such as consul-esm, or
+/// by the servers if `agentless.external_checks` is set.
 struct HealthCheckDefinition {
   std::string http;
   std::string tls_server_name;
@@ -129,6 +144,13 @@ struct HealthCheckDefinition {
   std::string interval;  ///< Go duration text, "" when not given.
   std::string timeout;
   std::string deregister_critical_service_after;
+  std::string ttl;
+  bool disable_redirects = false;
+  bool tcp_use_tls = false;
+  bool grpc_use_tls = false;
+  std::string h2ping;
+  bool h2ping_use_tls = false;
+  std::string session_name;  ///< Of the check that consul-esm registers for itself.
 
   friend bool operator==(const HealthCheckDefinition&, const HealthCheckDefinition&) = default;
   static constexpr auto fields() {
@@ -147,6 +169,13 @@ struct HealthCheckDefinition {
         field(11, "Timeout", &D::timeout, Show::omit_empty),
         field(12, "DeregisterCriticalServiceAfter", &D::deregister_critical_service_after,
               Show::omit_empty, "deregister_critical_service_after"),
+        field(13, "TTL", &D::ttl, Show::omit_empty),
+        field(14, "DisableRedirects", &D::disable_redirects, Show::omit_empty, "disable_redirects"),
+        field(15, "TCPUseTLS", &D::tcp_use_tls, Show::omit_empty, "tcp_use_tls"),
+        field(16, "GRPCUseTLS", &D::grpc_use_tls, Show::omit_empty, "grpc_use_tls"),
+        field(17, "H2PING", &D::h2ping, Show::omit_empty),
+        field(18, "H2PingUseTLS", &D::h2ping_use_tls, Show::omit_empty, "h2ping_use_tls"),
+        field(19, "SessionName", &D::session_name, Show::omit_empty, "session_name"),
     };
   }
 };
@@ -223,6 +252,7 @@ struct ServiceNode {
   Weights service_weights;
   StringMap service_meta;
   std::int64_t service_port = 0;
+  std::vector<ServicePort> service_ports;
   std::string service_socket_path;
   bool service_enable_tag_override = false;
   std::optional<Locality> service_locality;
@@ -247,6 +277,7 @@ struct ServiceNode {
         field(0, "ServiceWeights", &S::service_weights),
         field(0, "ServiceMeta", &S::service_meta),
         field(0, "ServicePort", &S::service_port),
+        field(0, "ServicePorts", &S::service_ports, Show::omit_empty),
         field(0, "ServiceSocketPath", &S::service_socket_path),
         field(0, "ServiceEnableTagOverride", &S::service_enable_tag_override),
         Constant{"ServiceProxy", R"({"Mode":"","MeshGateway":{},"Expose":{}})"},

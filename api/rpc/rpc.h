@@ -45,6 +45,7 @@ enum class RpcMethod : std::uint8_t {
   client_control = 31,
   shrink_files = 32,     ///< daemon/space.
   try_destination = 33,  ///< daemon/backup.
+  report_checks = 34,    ///< daemon/agentless.
 };
 
 /// The caller, as it introduced itself.

@@ -47,5 +47,7 @@ inline constexpr std::uint64_t bounded_steps_level = 9;
 /// From this level on, a restore follows RestoreRules, a subtree of znodes can be restored, backups
 /// are tested, and a recovered cluster can wait for its confirmation.
 inline constexpr std::uint64_t restore_rules_level = 9;
+/// From this level on, an instance may have named ports, and the cluster runs checks.
+inline constexpr std::uint64_t discovery_level = 9;
 
 }  // namespace conclave::daemon
