@@ -97,8 +97,7 @@ class LmdbReader final : public Reader {
       const CommitId commit = static_cast<Snapshot&>(*impl).commit();
       ReadSnapshot committed(std::move(impl));
       if (uncommitted_ == nullptr) return committed;
-      std::shared_ptr<const UncommittedLayer> layer = layer_.lock();
-      if (layer == nullptr || layer->commit != commit) layer_ = layer = uncommitted_->find(commit);
+      std::shared_ptr<const UncommittedLayer> layer = uncommitted_->find(commit, layer_);
       if (layer != nullptr) return with_layer(std::move(committed), std::move(layer));
     }
   }
@@ -123,7 +122,7 @@ class LmdbReader final : public Reader {
   const std::shared_ptr<CurrentEnvironment> current_;
   const std::shared_ptr<const Uncommitted> uncommitted_;
   std::shared_ptr<SnapshotPool> pool_;           ///< Made by the first open().
-  std::weak_ptr<const UncommittedLayer> layer_;  ///< The last one used; it saves taking a lock.
+  std::weak_ptr<const UncommittedLayer> layer_;  ///< See Uncommitted::find().
 };
 
 }  // namespace

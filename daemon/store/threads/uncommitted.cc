@@ -61,16 +61,24 @@ void Uncommitted::advance(CommitId commit, WriteBuffer& buffer, AppliedPosition 
   {
     const std::lock_guard lock(mutex_);
     previous_ = std::exchange(latest_, std::move(layer));
+    if (previous_ != nullptr) previous_->is_latest = false;
   }
   show();
   const std::lock_guard lock(mutex_);
   layer.swap(previous_);  // It is freed outside the lock.
 }
 
-std::shared_ptr<const UncommittedLayer> Uncommitted::find(CommitId commit) const {
+std::shared_ptr<const UncommittedLayer> Uncommitted::find(
+    CommitId commit, std::weak_ptr<const UncommittedLayer>& last) const {
+  // Orders LMDB's copy of the meta page before the check that no commit has overtaken it.
+  std::atomic_thread_fence(std::memory_order_acquire);
+  std::shared_ptr<const UncommittedLayer> layer = last.lock();
+  if (layer != nullptr && layer->commit == commit && layer->is_latest) return layer;
   const std::lock_guard lock(mutex_);
-  if (latest_->commit == commit) return latest_;
-  return previous_ != nullptr && previous_->commit == commit ? previous_ : nullptr;
+  layer = latest_->commit == commit ? latest_ : previous_;
+  if (layer == nullptr || layer->commit != commit) return nullptr;
+  last = layer;
+  return layer;
 }
 
 void SharedRows::put(std::string_view key, std::string_view row) {

@@ -7,7 +7,12 @@
 /// A reader opens an LMDB transaction, and then finds the layer for that commit. The layer of a
 /// commit is added before LMDB shows the commit, and the previous one is removed afterwards. So a
 /// reader finds none only if it was overtaken by a commit, and then it begins again.
+///
+/// That also protects it from a race in LMDB: a read transaction takes the number of a commit, and
+/// then copies the meta page that every second commit overwrites. If two commits come in between,
+/// it has the number of one commit and the rows of a later one.
 
+#include <atomic>
 #include <cstddef>
 #include <memory>
 #include <mutex>
@@ -35,6 +40,7 @@ struct UncommittedLayer {
   const CommitId commit;
   const std::shared_ptr<const WriteBuffer> buffer;
   RecentRows rows;
+  std::atomic<bool> is_latest = true;
 };
 
 /// `committed`, which shows the layer's commit, with all batches that the layer has published.
@@ -55,8 +61,10 @@ class Uncommitted {
   void advance(CommitId commit, WriteBuffer& buffer, AppliedPosition applied,
                FunctionRef<void()> show);
 
-  /// nullptr if a later commit has replaced it.
-  std::shared_ptr<const UncommittedLayer> find(CommitId commit) const;
+  /// nullptr if a later commit has replaced it. `last` is the reader's own: it remembers the
+  /// result, which saves a lock until the next commit.
+  std::shared_ptr<const UncommittedLayer> find(CommitId commit,
+                                               std::weak_ptr<const UncommittedLayer>& last) const;
 
  private:
   mutable std::mutex mutex_;

@@ -9,6 +9,7 @@
 #include "base/core/rng.h"
 #include "base/run/metric_totals.h"
 #include "daemon/store/memory_rows.h"
+#include "daemon/store/threads/uncommitted.h"
 #include "tests/unit/daemon_store/store_fixture.h"
 
 namespace conclave::daemon::thread_reader_test {
@@ -114,6 +115,19 @@ TEST_F(ThreadReader, keeps_a_bounded_number_of_versions) {
   // Buffered rewrites of one row add nothing to LMDB's transaction.
   for (index = 1; index <= 1000; ++index) put(index, "k1", std::string(1000, 'x'));
   EXPECT_GE(lmdb_commits(), 1'000'000 / (4 * options.shared_commit_bytes));
+}
+
+TEST(Uncommitted, an_overtaken_reader_finds_no_layer_although_a_snapshot_still_holds_it) {
+  Uncommitted uncommitted;
+  WriteBuffer buffer;
+  std::weak_ptr<const UncommittedLayer> last;
+  uncommitted.advance({.transaction = 1}, buffer, {}, [] {});
+  const auto held = uncommitted.find({.transaction = 1}, last);
+  ASSERT_NE(held, nullptr);
+  uncommitted.advance({.transaction = 2}, buffer, {},
+                      [&] { EXPECT_EQ(uncommitted.find({.transaction = 1}, last), held); });
+  uncommitted.advance({.transaction = 3}, buffer, {},
+                      [&] { EXPECT_EQ(uncommitted.find({.transaction = 1}, last), nullptr); });
 }
 
 /// Each batch moves a row to another key, and writes its index into a buffered and a held row.
