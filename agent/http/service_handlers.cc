@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/http/handlers.h"
+#include "agent/http/ignored_fields.h"
 #include "agent/http/parameters.h"
 #include "agent/rules/definitions.h"
 #include "api/codec/reader.h"
@@ -56,7 +57,7 @@ Task<api::Response> register_service(AgentContext* context, CallerRequest reques
   if (!done) co_return api::error_response(done.error());
   // So that the client finds the service in the catalog after this response.
   co_await context->syncer.push();
-  co_return api::empty_response();
+  co_return warn_of_ignored_fields(api::empty_response(), request.body);
 }
 
 Task<api::Response> deregister_service(AgentContext* context, CallerRequest request,

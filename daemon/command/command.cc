@@ -1,6 +1,35 @@
 #include "daemon/command/command.h"
 
+#include <algorithm>
+
+#include "api/model/discovery/instance_rules.h"
+
 namespace conclave::daemon {
+namespace {
+
+bool any_needs_discovery_level(const std::vector<api::HealthCheck>& checks) {
+  return std::ranges::any_of(checks, [](const auto& one) { return has_discovery_fields(one); });
+}
+
+bool needs_discovery_level(const Register& command) {
+  return (command.service && has_discovery_fields(*command.service)) ||
+         any_needs_discovery_level(command.checks);
+}
+
+bool needs_discovery_level(const Txn& command) {
+  return std::ranges::any_of(command.catalog_ops, [](const CatalogOp& op) {
+    return (op.service && has_discovery_fields(*op.service)) ||
+           (op.check && has_discovery_fields(*op.check));
+  });
+}
+
+bool needs_discovery_level(const ChangeMirror& command) {
+  return std::ranges::any_of(command.instances, [](const api::MirroredInstance& one) {
+    return has_discovery_fields(one.service) || any_needs_discovery_level(one.checks);
+  });
+}
+
+}  // namespace
 
 CommandBody::CommandBody() = default;
 CommandBody::CommandBody(const CommandBody& other) = default;
@@ -57,6 +86,9 @@ std::uint64_t feature_level_of(const CommandBody& body) {
         if constexpr (std::same_as<T, KvOp>) level = feature_level_of(command.verb);
         if constexpr (std::same_as<T, Txn>) {
           for (const KvOp& op : command.ops) level = std::max(level, feature_level_of(op.verb));
+        }
+        if constexpr (requires { needs_discovery_level(command); }) {
+          if (needs_discovery_level(command)) level = discovery_level;
         }
         return level;
       },

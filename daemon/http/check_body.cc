@@ -25,14 +25,23 @@ api::HealthCheckDefinition to_definition(DefinitionBody body) {
           .interval = shown(body.interval, body.interval_duration),
           .timeout = shown(body.timeout, body.timeout_duration),
           .deregister_critical_service_after =
-              shown(body.deregister_after, body.deregister_after_duration)};
+              shown(body.deregister_after, body.deregister_after_duration),
+          .ttl = shown(body.ttl, {}),
+          .disable_redirects = body.disable_redirects,
+          .tcp_use_tls = body.tcp_use_tls,
+          .grpc_use_tls = body.grpc_use_tls,
+          .h2ping = std::move(body.h2ping),
+          .h2ping_use_tls = body.h2ping_use_tls,
+          .session_name = std::move(body.session_name)};
 }
 
 std::string_view type_of(const api::HealthCheckDefinition& definition) {
   if (!definition.http.empty()) return "http";
   if (!definition.tcp.empty()) return "tcp";
   if (!definition.udp.empty()) return "udp";
-  return definition.grpc.empty() ? "" : "grpc";
+  if (!definition.grpc.empty()) return "grpc";
+  if (!definition.h2ping.empty()) return "h2ping";
+  return definition.ttl.empty() ? "" : "ttl";
 }
 
 }  // namespace

@@ -19,19 +19,9 @@ namespace conclave::daemon {
 /// names of Consul's API type as well.
 struct DefinitionBody {
   /// Of kinds of checks that the catalog does not keep.
-  static constexpr std::array<std::string_view, 13> ignored = {"AliasNode",
-                                                               "AliasService",
-                                                               "DisableRedirects",
-                                                               "DockerContainerID",
-                                                               "GRPCUseTLS",
-                                                               "H2PING",
-                                                               "H2PingUseTLS",
-                                                               "OSService",
-                                                               "OutputMaxSize",
-                                                               "ScriptArgs",
-                                                               "Shell",
-                                                               "TCPUseTLS",
-                                                               "TTL"};
+  static constexpr std::array<std::string_view, 7> ignored = {
+      "AliasNode",  "AliasService", "DockerContainerID", "OSService", "OutputMaxSize",
+      "ScriptArgs", "Shell"};
   std::string http;
   std::string tls_server_name;
   bool tls_skip_verify = false;
@@ -47,6 +37,13 @@ struct DefinitionBody {
   Nanos interval_duration{};
   Nanos timeout_duration{};
   Nanos deregister_after_duration{};
+  Nanos ttl{};
+  bool disable_redirects = false;
+  bool tcp_use_tls = false;
+  bool grpc_use_tls = false;
+  std::string h2ping;
+  bool h2ping_use_tls = false;
+  std::string session_name;
 
   static constexpr auto fields() {
     using api::field;
@@ -68,7 +65,14 @@ struct DefinitionBody {
               "deregister_critical_service_after"),
         field(0, "IntervalDuration", &D::interval_duration),
         field(0, "TimeoutDuration", &D::timeout_duration),
-        field(0, "DeregisterCriticalServiceAfterDuration", &D::deregister_after_duration)};
+        field(0, "DeregisterCriticalServiceAfterDuration", &D::deregister_after_duration),
+        field(0, "TTL", &D::ttl),
+        field(0, "DisableRedirects", &D::disable_redirects, Show::always, "disable_redirects"),
+        field(0, "TCPUseTLS", &D::tcp_use_tls, Show::always, "tcp_use_tls"),
+        field(0, "GRPCUseTLS", &D::grpc_use_tls, Show::always, "grpc_use_tls"),
+        field(0, "H2PING", &D::h2ping),
+        field(0, "H2PingUseTLS", &D::h2ping_use_tls, Show::always, "h2ping_use_tls"),
+        field(0, "SessionName", &D::session_name, Show::always, "session_name")};
   }
 };
 

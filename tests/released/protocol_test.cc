@@ -19,6 +19,7 @@
 #include <variant>
 #include <vector>
 
+#include "api/model/discovery/instance_rules.h"
 #include "api/model/record.h"
 #include "api/rpc/cluster_keyring.h"
 #include "api/rpc/forwarded.h"
@@ -118,6 +119,8 @@ void unset_later(daemon::LeaseReply& reply) {
 void unset_later(api::AclToken& token) { token.copied_from.clear(); }
 void unset_later(api::AclPolicy& policy) { policy.copied_from.clear(); }
 void unset_later(api::AclRole& role) { role.copied_from.clear(); }
+void unset_later(api::NodeService& service) { api::drop_discovery_fields(service); }
+void unset_later(api::HealthCheck& check) { api::drop_discovery_fields(check); }
 void unset_later(api::KvEntry& entry) { entry.end_ms = entry.ttl_ms = 0; }
 
 template <class T>

@@ -81,7 +81,8 @@ ClientRole::ClientRole(RoleParts parts, agent::ServerList servers,
                   parts.config.requests.txn_bytes_max,
                   parts.config.requests.discovery_max_stale,
                   &parts.tokens,
-                  parts.config.node_name},
+                  parts.config.node_name,
+                  parts.config.local.locality.zone},
       problems_(parts, client_.link()),
       router_(std::move(parts.routes)),
       event_cutoff_(parts.jobs, std::bind_front(&agent::Link::call, &client_.link()),
@@ -131,11 +132,13 @@ void ClientRole::reconfigure(const AgentConfig& config) {
   const auto options = router_options(config);
   CONCLAVE_ASSERT_WHY(options.has_value(), "the router options were already validated");
   dns_.reconfigure(config.dns);
-  main_.post([this, options = *options, limits = http_limits(config)] {
-    router_.reconfigure(options);
-    client_.link().translate_addresses(options.translate_addresses);
-    server_.limit_connections_per_client(limits);
-  });
+  main_.post(
+      [this, options = *options, limits = http_limits(config), zone = config.local.locality.zone] {
+        forwarding_.zone = zone;
+        router_.reconfigure(options);
+        client_.link().translate_addresses(options.translate_addresses);
+        server_.limit_connections_per_client(limits);
+      });
 }
 
 }  // namespace

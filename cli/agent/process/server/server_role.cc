@@ -91,6 +91,7 @@ class ServerRole final : public Role {
   Task<JobResult> recount_quotas();
   /// What holds for all fronts.
   std::shared_ptr<const daemon::ServerSettings> settings_of(const AgentConfig& config);
+  void set_zone(const AgentConfig& config);
   std::function<std::string()> dns_token() const {
     return [tokens = &tokens_] { return tokens->secret_for(agent::TokenUse::dns); };
   }
@@ -142,6 +143,13 @@ ServerRole::ServerRole(RoleParts parts, std::unique_ptr<ServerPart> server)
   issued_tls_ = parts.tls.issued();
   build_fronts(parts);
   build_zookeeper_port(parts);
+  set_zone(parts.config);
+}
+
+void ServerRole::set_zone(const AgentConfig& config) {
+  daemon::ServerWide& wide = *fronts_.front()->context().wide;
+  const std::lock_guard lock(wide.mutex);
+  wide.zone = config.local.locality.zone;
 }
 
 Task<JobResult> ServerRole::recount_quotas() {
@@ -316,6 +324,7 @@ void ServerRole::reconfigure(const AgentConfig& config) {
   const auto options = router_options(config);
   CONCLAVE_ASSERT_WHY(options.has_value(), "the router options were already validated");
   dns_.reconfigure(config.dns);
+  set_zone(config);
   dns_directory_.permit(settings, dns_token());
   for (const auto& front : fronts_) front->reconfigure(settings, *options, http_limits(config));
   if (zookeeper_port_) zookeeper_port_->reconfigure();
