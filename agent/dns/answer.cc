@@ -6,6 +6,7 @@
 
 #include "agent/dns/name.h"
 #include "agent/dns/records.h"
+#include "agent/dns/selection.h"
 #include "base/core/assert.h"
 #include "base/core/duration.h"
 #include "base/core/text.h"
@@ -15,6 +16,8 @@ namespace {
 
 /// As in Consul.
 constexpr std::size_t name_servers_max = 3;
+
+using Chosen = std::vector<const Instance*>;
 
 /// Composes the answer to one question.
 class Composer {
@@ -26,22 +29,20 @@ class Composer {
 
  private:
   void zone(const Finding& finding);
-  void service(const ServiceFinding& found, std::string_view tag);
-  void records(const ServiceFinding& found, std::string_view tag);
-  /// With one of the instances that work, as often as its weight says. One with a warning is picked
-  /// only if there is no other.
-  ServiceFinding pick(const ServiceFinding& found, std::string_view tag);
-  void addresses(const ServiceFinding& found, std::string_view tag);
-  void locations(const ServiceFinding& found, std::string_view tag);
-  void location(const Instance& instance);
+  void service(const ServiceFinding& found);
+  /// Keeps one of the instances, each as often as its weight says.
+  void pick(Chosen& chosen);
+  void addresses(const ServiceFinding& found, Chosen chosen);
+  void locations(const ServiceFinding& found, Chosen chosen);
+  void location(const Instance& instance, std::uint16_t port);
   void node(const NodeFinding& found);
   void owner(const OwnerFinding& found);
   void reached_by_name(const std::string& address);
   void add_meta(std::vector<Record>& section, const std::string& name, const Meta& meta);
 
   std::uint32_t ttl_of(const ServiceFinding& found) const;
-  /// The instances with that tag, in the order of the answer.
-  std::vector<const Instance*> in_order(const ServiceFinding& found, std::string_view tag);
+  /// The instances in the order of the answer.
+  Chosen in_order(const ServiceFinding& found, Chosen order);
   void refuse(Rcode rcode) { answer_.reply = negative_reply(rcode, asked_, answerer_); }
   /// The answer for a name that exists but has no records of the requested type.
   void close() {
@@ -85,7 +86,7 @@ Answer Composer::compose(const Finding* finding) {
     return std::move(answer_);
   }
   if (const auto* found = std::get_if<ServiceFinding>(&finding->what)) {
-    service(*found, asked_.kind == Asked::Kind::service ? asked_.tag : std::string_view());
+    service(*found);
   } else if (const auto* host = std::get_if<NodeFinding>(&finding->what)) {
     node(*host);
   } else if (const auto* who = std::get_if<OwnerFinding>(&finding->what)) {
@@ -105,7 +106,7 @@ void Composer::zone(const Finding& finding) {
   }
   if (const auto* servers = std::get_if<ServiceFinding>(&finding.what)) {
     const std::uint32_t ttl = answerer_.options.node_ttl_s;
-    for (const Instance* server : in_order(*servers, "")) {
+    for (const Instance* server : in_order(*servers, select_instances(*servers, {}, query_.type))) {
       std::string target = node_target(server->node, asked_, answerer_.zone);
       if (target.empty() || !described_.insert(target).second) continue;
       section->push_back(name_record(asked_.domain, Type::ns, ttl, target));
@@ -128,11 +129,7 @@ std::uint32_t Composer::ttl_of(const ServiceFinding& found) const {
   return service_ttl(answerer_.options, found.service);
 }
 
-std::vector<const Instance*> Composer::in_order(const ServiceFinding& found, std::string_view tag) {
-  std::vector<const Instance*> order;
-  for (const Instance& instance : found.instances) {
-    if (has_tag(instance, tag)) order.push_back(&instance);
-  }
+Chosen Composer::in_order(const ServiceFinding& found, Chosen order) {
   if (found.nearest_first) return order;
   for (std::size_t i = 0; i + 1 < order.size(); ++i) {
     std::swap(order[i], order[i + rng_.below(order.size() - i)]);
@@ -140,52 +137,30 @@ std::vector<const Instance*> Composer::in_order(const ServiceFinding& found, std
   return order;
 }
 
-void Composer::service(const ServiceFinding& found, std::string_view tag) {
-  const bool there = tag.empty() || std::ranges::any_of(found.instances, [&](const Instance& i) {
-                       return has_tag(i, tag);
-                     });
-  if (!there) return refuse(Rcode::name_error);
+void Composer::service(const ServiceFinding& found) {
+  if (!has_match(found, asked_.selection)) return refuse(Rcode::name_error);
   ttl_ = ttl_of(found);
-  if (asked_.picks) {
-    const ServiceFinding picked = pick(found, tag);
-    if (!picked.instances.empty()) records(picked, "");
-  } else {
-    records(found, tag);
+  Chosen chosen = select_instances(found, asked_.selection, query_.type);
+  if (chosen.empty()) return close();
+  if (asked_.selection.picks) pick(chosen);
+  if (query_.type == Type::srv) {
+    locations(found, std::move(chosen));
+  } else if (wants_address(query_.type) || query_.type == Type::cname) {
+    addresses(found, std::move(chosen));
   }
   close();
 }
 
-void Composer::records(const ServiceFinding& found, std::string_view tag) {
-  if (query_.type == Type::srv) {
-    locations(found, tag);
-  } else if (wants_address(query_.type) || query_.type == Type::cname) {
-    addresses(found, tag);
-  }
-}
-
-ServiceFinding Composer::pick(const ServiceFinding& found, std::string_view tag) {
-  std::vector<const Instance*> candidates;
-  for (const Instance& instance : found.instances) {
-    const bool has_record =
-        instance.ip.empty() || !wants_address(query_.type) || fits(query_.type, instance.ip);
-    if (has_record && has_tag(instance, tag)) candidates.push_back(&instance);
-  }
-  const auto is_warned = [](const Instance* instance) { return instance->warning; };
-  if (!std::ranges::all_of(candidates, is_warned)) std::erase_if(candidates, is_warned);
-  if (candidates.empty()) return {};
+void Composer::pick(Chosen& chosen) {
   std::vector<std::uint32_t> weights;
-  for (const Instance* instance : candidates) weights.push_back(instance->weight);
-  const std::uint32_t picked = choose_weighted(weights, 1, rng_).front();
-  ServiceFinding one;
-  one.instances = {*candidates[picked]};
-  one.hosts = hosts_of(one.instances, "");
-  return one;
+  for (const Instance* instance : chosen) weights.push_back(instance->weight);
+  chosen = {chosen[choose_weighted(weights, 1, rng_).front()]};
 }
 
-void Composer::addresses(const ServiceFinding& found, std::string_view tag) {
-  std::vector<Host> tagged;
-  if (!tag.empty()) tagged = hosts_of(found.instances, tag);
-  const std::vector<Host>& all = tag.empty() ? found.hosts : tagged;
+void Composer::addresses(const ServiceFinding& found, Chosen chosen) {
+  const bool has_all = chosen.size() == found.instances.size();
+  const std::vector<Host> some = has_all ? std::vector<Host>() : hosts_of(chosen);
+  const std::vector<Host>& all = has_all ? found.hosts : some;
   std::vector<const Host*> hosts;
   std::vector<std::uint32_t> weights;
   for (const Host& host : all) {
@@ -207,10 +182,10 @@ void Composer::addresses(const ServiceFinding& found, std::string_view tag) {
       answer_.reply.answer.push_back(address_record(query_.name, hosts[i]->ip, ttl_));
     }
   }
-  if (!all.empty()) return;
+  const auto has_ip = [](const Instance* instance) { return !instance->ip.empty(); };
+  if (!hosts.empty() || std::ranges::any_of(chosen, has_ip)) return;
   // The instances have names instead of addresses. Only one can be the CNAME.
-  const std::vector<const Instance*> order = in_order(found, tag);
-  reached_by_name(order.front()->reached_at());
+  reached_by_name(in_order(found, std::move(chosen)).front()->reached_at());
 }
 
 void Composer::reached_by_name(const std::string& address) {
@@ -220,16 +195,17 @@ void Composer::reached_by_name(const std::string& address) {
   if (query_.type != Type::cname) answer_.names.push_back(std::move(*target));
 }
 
-void Composer::locations(const ServiceFinding& found, std::string_view tag) {
+void Composer::locations(const ServiceFinding& found, Chosen chosen) {
   std::set<std::tuple<std::string_view, std::string_view, std::uint16_t>> seen;
-  for (const Instance* instance : in_order(found, tag)) {
+  for (const Instance* instance : in_order(found, std::move(chosen))) {
     if (answer_.reply.answer.size() >= answerer_.answers_max) return;
-    if (!seen.emplace(instance->node, instance->reached_at(), instance->port).second) continue;
-    location(*instance);
+    const std::uint16_t port = port_of(*instance, asked_.selection.port).value_or(0);
+    if (seen.emplace(instance->node, instance->reached_at(), port).second)
+      location(*instance, port);
   }
 }
 
-void Composer::location(const Instance& instance) {
+void Composer::location(const Instance& instance, std::uint16_t port) {
   std::vector<Record>& additional = answer_.reply.additional;
   std::string target;
   if (instance.ip.empty()) {
@@ -249,22 +225,21 @@ void Composer::location(const Instance& instance) {
     }
   }
   answer_.reply.answer.push_back(
-      srv_record(query_.name, ttl_, instance.weight, instance.port, std::move(target)));
+      srv_record(query_.name, ttl_, instance.weight, port, std::move(target)));
 }
 
 void Composer::node(const NodeFinding& found) {
   ttl_ = answerer_.options.node_ttl_s;
   Instance self;
-  self.node_address = found.address;
-  Finding settled{.what = ServiceFinding{.instances = {self}, .service = {}, .ttl = {}}};
-  settle(settled, false);
-  const Instance& instance = std::get<ServiceFinding>(settled.what).instances.front();
-  const bool txt = query_.type == Type::txt || query_.type == Type::any;
-  if (instance.ip.empty()) {
-    if (wants_address(query_.type) || query_.type == Type::cname) reached_by_name(found.address);
-  } else if (wants_address(query_.type) && fits(query_.type, instance.ip)) {
-    answer_.reply.answer.push_back(address_record(query_.name, instance.ip, ttl_));
+  self.ip = address_bytes(found.address);
+  self.tagged = found.tagged;
+  for (const Host& host : hosts_of({&self})) {
+    if (!fits(query_.type, host.ip)) continue;
+    answer_.reply.answer.push_back(address_record(query_.name, host.ip, ttl_));
   }
+  const bool takes_name = wants_address(query_.type) || query_.type == Type::cname;
+  if (self.ip.empty() && answer_.reply.answer.empty() && takes_name) reached_by_name(found.address);
+  const bool txt = query_.type == Type::txt || query_.type == Type::any;
   if (txt) {
     add_meta(answer_.reply.answer, query_.name, found.meta);
   } else if (answerer_.options.node_meta_txt && !answer_.reply.answer.empty()) {

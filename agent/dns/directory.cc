@@ -5,17 +5,8 @@
 #include <algorithm>
 #include <unordered_map>
 
-#include "base/core/text.h"
-
 namespace conclave::dns {
 namespace {
-
-std::string address_bytes(const std::string& text) {
-  char bytes[sizeof(in6_addr)];
-  if (inet_pton(AF_INET, text.c_str(), bytes) == 1) return {bytes, sizeof(in_addr)};
-  if (inet_pton(AF_INET6, text.c_str(), bytes) == 1) return {bytes, sizeof(in6_addr)};
-  return {};
-}
 
 /// The overhead of an allocation, and the size up to which strings need none.
 constexpr std::uint64_t overhead = 16;
@@ -33,29 +24,45 @@ std::uint64_t bytes_of(const Meta& meta) {
 
 }  // namespace
 
-bool has_tag(const Instance& instance, std::string_view tag) {
-  return tag.empty() || std::ranges::any_of(instance.tags, [&](const std::string& own) {
-           return equal_ignoring_case(own, tag);
-         });
+std::string address_bytes(const std::string& text) {
+  char bytes[sizeof(in6_addr)];
+  if (inet_pton(AF_INET, text.c_str(), bytes) == 1) return {bytes, sizeof(in_addr)};
+  if (inet_pton(AF_INET6, text.c_str(), bytes) == 1) return {bytes, sizeof(in6_addr)};
+  return {};
 }
 
-std::vector<Host> hosts_of(const std::vector<Instance>& instances, std::string_view tag) {
+std::vector<Host> hosts_of(const std::vector<const Instance*>& instances) {
   std::vector<Host> hosts;
   std::unordered_map<std::string_view, std::size_t> places;
-  for (const Instance& instance : instances) {
-    if (instance.ip.empty() || !has_tag(instance, tag)) continue;
-    const auto [place, is_new] = places.try_emplace(instance.ip, hosts.size());
-    if (is_new) hosts.push_back({.ip = instance.ip});
-    hosts[place->second].weight += instance.weight;
+  const auto add = [&](const std::string& ip, std::uint32_t weight) {
+    if (ip.empty()) return;
+    const auto [place, is_new] = places.try_emplace(ip, hosts.size());
+    if (is_new) hosts.push_back({.ip = ip});
+    hosts[place->second].weight += weight;
+  };
+  for (const Instance* instance : instances) {
+    const auto& [v4, v6] = instance->tagged;
+    const bool is_replaced = instance->ip.size() == v4.size() || instance->ip.size() == v6.size();
+    if (!is_replaced) add(instance->ip, instance->weight);
+    add(v4, instance->weight);
+    add(v6, instance->weight);
   }
   return hosts;
+}
+
+void drop_warned(ServiceFinding& found) {
+  for (const Instance& instance : found.instances) {
+    if (instance.warning && !instance.zone.empty()) found.failing.push_back(instance);
+  }
+  std::erase_if(found.instances, [](const Instance& instance) { return instance.warning; });
 }
 
 std::uint64_t bytes_of(const Instance& instance) {
   std::uint64_t bytes = sizeof instance + bytes_of(instance.node_meta) - sizeof(Meta);
   for (const std::string& tag : instance.tags) bytes += bytes_of(tag);
-  for (const std::string* text :
-       {&instance.node, &instance.node_address, &instance.address, &instance.ip}) {
+  for (const NamedPort& port : instance.ports) bytes += bytes_of(port.name) + sizeof port.port;
+  for (const std::string* text : {&instance.node, &instance.node_address, &instance.address,
+                                  &instance.ip, &instance.zone, &instance.tagged.v6}) {
     bytes += bytes_of(*text) - sizeof(std::string);
   }
   return bytes;
@@ -65,6 +72,7 @@ std::uint64_t bytes_of(const Finding& finding) {
   std::uint64_t bytes = sizeof finding;
   if (const auto* service = std::get_if<ServiceFinding>(&finding.what)) {
     for (const Instance& instance : service->instances) bytes += bytes_of(instance);
+    for (const Instance& instance : service->failing) bytes += bytes_of(instance);
     for (const Host& host : service->hosts) bytes += sizeof(Host) + bytes_of(host.ip);
   } else if (const auto* node = std::get_if<NodeFinding>(&finding.what)) {
     bytes += bytes_of(node->meta);
@@ -75,15 +83,17 @@ std::uint64_t bytes_of(const Finding& finding) {
 void settle(Finding& finding, bool only_passing) {
   auto* service = std::get_if<ServiceFinding>(&finding.what);
   if (service == nullptr) return;
-  if (only_passing) {
-    std::erase_if(service->instances, [](const Instance& instance) { return instance.warning; });
-  }
+  if (only_passing) drop_warned(*service);
   if (service->instances.empty()) {
     finding.what = std::monostate{};
     return;
   }
-  for (Instance& instance : service->instances) instance.ip = address_bytes(instance.reached_at());
-  service->hosts = hosts_of(service->instances, "");
+  std::vector<const Instance*> all;
+  for (Instance& instance : service->instances) {
+    instance.ip = address_bytes(instance.reached_at());
+    all.push_back(&instance);
+  }
+  service->hosts = hosts_of(all);
 }
 
 }  // namespace conclave::dns

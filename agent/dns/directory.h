@@ -18,6 +18,15 @@
 
 namespace conclave::dns {
 
+/// What a question says about the instances that it wants (selection.h). "" = any.
+struct Selection {
+  std::string tag = {};
+  std::string port = {};  ///< The name of a port.
+  std::string zone = {};  ///< The availability zone to prefer.
+  bool picks = false;     ///< An instance with a warning counts only if there is no other.
+  friend auto operator<=>(const Selection&, const Selection&) = default;
+};
+
 /// What can be asked about.
 struct Subject {
   enum class Kind : std::uint8_t {
@@ -30,11 +39,24 @@ struct Subject {
   Kind kind = Kind::service;
   std::string name;
   std::string datacenter = {};  ///< "" = this one.
-  bool only_passing = false;    ///< For `failover`.
+  bool only_passing = false;    ///< For `failover`, and with a selection.
+  /// For a service of which an agent knows only a part: the server selects among all instances.
+  Selection selection = {};
   friend auto operator<=>(const Subject&, const Subject&) = default;
 };
 
 using Meta = std::vector<std::pair<std::string, std::string>>;
+
+struct NamedPort {
+  std::string name;
+  std::uint16_t port = 0;
+};
+
+/// The tagged addresses that A and AAAA records have in place of the usual address. "" = none.
+struct TaggedIps {
+  std::string v4;  ///< 4 bytes.
+  std::string v6;  ///< 16 bytes.
+};
 
 /// An instance that is not critical.
 struct Instance {
@@ -49,6 +71,9 @@ struct Instance {
   /// Set by settle(): the instance's or else the node's address in 4 or 16 bytes; "" if it is a
   /// name.
   std::string ip;
+  std::vector<NamedPort> ports = {};
+  std::string zone = {};  ///< Its availability zone.
+  TaggedIps tagged = {};
 
   const std::string& reached_at() const { return address.empty() ? node_address : address; }
 };
@@ -66,12 +91,16 @@ struct ServiceFinding {
   bool nearest_first = false;  ///< The order of the instances must be kept.
   bool is_part = false;        ///< There are more instances (see take_part()).
   std::vector<Host> hosts;     ///< Set by settle(): each address once.
+  /// The other instances that have a zone, because they count toward its size. Only their tags,
+  /// ports and zone are used.
+  std::vector<Instance> failing = {};
 };
 
 struct NodeFinding {
   std::string node;  ///< In its original case.
   std::string address;
   Meta meta;
+  TaggedIps tagged = {};
 };
 
 /// Exactly one of the two is set.
@@ -94,9 +123,12 @@ struct Finding {
 /// Computes what every answer needs. With `only_passing`, instances with warnings are dropped; a
 /// prepared query has its own setting for that.
 void settle(Finding& finding, bool only_passing);
-/// The addresses of the instances with that tag ("" = all).
-std::vector<Host> hosts_of(const std::vector<Instance>& instances, std::string_view tag);
-bool has_tag(const Instance& instance, std::string_view tag);
+/// Treats the instances with warnings as failing.
+void drop_warned(ServiceFinding& found);
+/// The addresses of settled instances.
+std::vector<Host> hosts_of(const std::vector<const Instance*>& instances);
+/// 4 or 16 bytes; "" if the text is not an IP address.
+std::string address_bytes(const std::string& text);
 /// The approximate use of memory.
 std::uint64_t bytes_of(const Instance& instance);
 std::uint64_t bytes_of(const Finding& finding);

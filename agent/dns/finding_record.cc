@@ -21,6 +21,15 @@ struct PairRecord {
 };
 using MetaRecord = std::vector<PairRecord>;
 
+struct PortRecord {
+  std::string name;
+  std::uint64_t port = 0;
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Name", &PortRecord::name),
+                           api::field(2, "Port", &PortRecord::port)};
+  }
+};
+
 struct InstanceRecord {
   std::string node;
   std::string node_address;
@@ -30,13 +39,19 @@ struct InstanceRecord {
   std::uint64_t weight = 0;
   bool warning = false;
   std::vector<std::string> tags;
+  std::vector<PortRecord> ports;
+  std::string zone;
+  std::string ipv4;
+  std::string ipv6;
   static constexpr auto fields() {
     using R = InstanceRecord;
     return api::FieldTable{
         api::field(1, "Node", &R::node),          api::field(2, "NodeAddress", &R::node_address),
         api::field(3, "NodeMeta", &R::node_meta), api::field(4, "Address", &R::address),
         api::field(5, "Port", &R::port),          api::field(6, "Weight", &R::weight),
-        api::field(7, "Warning", &R::warning),    api::field(8, "Tags", &R::tags)};
+        api::field(7, "Warning", &R::warning),    api::field(8, "Tags", &R::tags),
+        api::field(9, "Ports", &R::ports),        api::field(10, "Zone", &R::zone),
+        api::field(11, "IPv4", &R::ipv4),         api::field(12, "IPv6", &R::ipv6)};
   }
 };
 
@@ -46,12 +61,15 @@ struct ServiceRecord {
   bool nearest_first = false;
   bool is_part = false;
   std::vector<InstanceRecord> instances;
+  std::vector<InstanceRecord> failing;
   static constexpr auto fields() {
     using R = ServiceRecord;
-    return api::FieldTable{api::field(1, "Service", &R::service), api::field(2, "TTL", &R::ttl),
+    return api::FieldTable{api::field(1, "Service", &R::service),
+                           api::field(2, "TTL", &R::ttl),
                            api::field(3, "NearestFirst", &R::nearest_first),
                            api::field(4, "IsPart", &R::is_part),
-                           api::field(5, "Instances", &R::instances)};
+                           api::field(5, "Instances", &R::instances),
+                           api::field(6, "Failing", &R::failing)};
   }
 };
 
@@ -59,10 +77,13 @@ struct NodeRecord {
   std::string node;
   std::string address;
   MetaRecord meta;
+  std::string ipv4;
+  std::string ipv6;
   static constexpr auto fields() {
     using R = NodeRecord;
     return api::FieldTable{api::field(1, "Node", &R::node), api::field(2, "Address", &R::address),
-                           api::field(3, "Meta", &R::meta)};
+                           api::field(3, "Meta", &R::meta), api::field(4, "IPv4", &R::ipv4),
+                           api::field(5, "IPv6", &R::ipv6)};
   }
 };
 
@@ -104,7 +125,16 @@ Meta meta_of(MetaRecord record) {
   return meta;
 }
 
+/// An address of another size would make a malformed DNS record.
+TaggedIps tagged_of(std::string v4, std::string v6) {
+  if (v4.size() != 4) v4.clear();
+  if (v6.size() != 16) v6.clear();
+  return {std::move(v4), std::move(v6)};
+}
+
 InstanceRecord instance_record(const Instance& instance) {
+  std::vector<PortRecord> ports;
+  for (const NamedPort& one : instance.ports) ports.push_back({one.name, one.port});
   return {.node = instance.node,
           .node_address = instance.node_address,
           .node_meta = meta_record(instance.node_meta),
@@ -112,7 +142,11 @@ InstanceRecord instance_record(const Instance& instance) {
           .port = instance.port,
           .weight = instance.weight,
           .warning = instance.warning,
-          .tags = instance.tags};
+          .tags = instance.tags,
+          .ports = std::move(ports),
+          .zone = instance.zone,
+          .ipv4 = instance.tagged.v4,
+          .ipv6 = instance.tagged.v6};
 }
 
 Instance instance_of(InstanceRecord record) {
@@ -125,6 +159,11 @@ Instance instance_of(InstanceRecord record) {
   instance.weight = static_cast<std::uint16_t>(record.weight);
   instance.warning = record.warning;
   instance.tags = std::move(record.tags);
+  for (PortRecord& one : record.ports) {
+    instance.ports.push_back({std::move(one.name), static_cast<std::uint16_t>(one.port)});
+  }
+  instance.zone = std::move(record.zone);
+  instance.tagged = tagged_of(std::move(record.ipv4), std::move(record.ipv6));
   return instance;
 }
 
@@ -137,6 +176,9 @@ ServiceFinding service_of(ServiceRecord record) {
   found.instances.reserve(record.instances.size());
   for (InstanceRecord& instance : record.instances) {
     found.instances.push_back(instance_of(std::move(instance)));
+  }
+  for (InstanceRecord& instance : record.failing) {
+    found.failing.push_back(instance_of(std::move(instance)));
   }
   return found;
 }
@@ -155,12 +197,28 @@ std::string encode_finding(const Finding& finding) {
     for (const Instance& instance : service->instances) {
       found.instances.push_back(instance_record(instance));
     }
+    for (const Instance& instance : service->failing) {
+      found.failing.push_back(instance_record(instance));
+    }
   } else if (const auto* node = std::get_if<NodeFinding>(&finding.what)) {
-    record.node = NodeRecord{node->node, node->address, meta_record(node->meta)};
+    record.node = NodeRecord{node->node, node->address, meta_record(node->meta), node->tagged.v4,
+                             node->tagged.v6};
   } else if (const auto* owner = std::get_if<OwnerFinding>(&finding.what)) {
     record.owner = OwnerRecord{owner->node, owner->service};
   }
   return api::encode_record(record);
+}
+
+void drop_extensions(Finding& finding) {
+  if (auto* node = std::get_if<NodeFinding>(&finding.what)) node->tagged = {};
+  auto* service = std::get_if<ServiceFinding>(&finding.what);
+  if (service == nullptr) return;
+  service->failing.clear();
+  for (Instance& instance : service->instances) {
+    instance.ports.clear();
+    instance.zone.clear();
+    instance.tagged = {};
+  }
 }
 
 Result<Finding> decode_finding(std::string_view bytes) {
@@ -175,7 +233,8 @@ Result<Finding> decode_finding(std::string_view bytes) {
   } else if (record.node) {
     NodeRecord& node = *record.node;
     finding.what =
-        NodeFinding{std::move(node.node), std::move(node.address), meta_of(std::move(node.meta))};
+        NodeFinding{std::move(node.node), std::move(node.address), meta_of(std::move(node.meta)),
+                    tagged_of(std::move(node.ipv4), std::move(node.ipv6))};
   } else if (record.owner) {
     finding.what = OwnerFinding{std::move(record.owner->node), std::move(record.owner->service)};
   }

@@ -19,6 +19,9 @@ std::string encode_finding(const Finding& finding);
 /// Fails with ErrorCode::corrupt.
 Result<Finding> decode_finding(std::string_view bytes);
 
+/// Removes named ports, zones and tagged addresses, which release 0.3.0 cannot decode.
+void drop_extensions(Finding& finding);
+
 struct PartLimits {
   std::size_t instances_max = 1'024;
   std::uint64_t bytes_max = 1ull << 20;  ///< As counted by bytes_of(). One instance is always sent.
@@ -33,7 +36,8 @@ std::uint32_t part_of(std::string_view node);
 
 /// Drops the instances beyond the limits, and sets `is_part` if there were any. An instance that
 /// comes or goes hardly changes which others are in a part. If the order must be kept, every part
-/// consists of the first instances.
+/// consists of the first instances. Failing instances count toward the limits, and a part has
+/// neither those nor zones.
 void take_part(ServiceFinding& found, std::uint32_t part, const PartLimits& limits = {});
 
 }  // namespace conclave::dns

@@ -43,6 +43,12 @@ std::string target_of(const Subject& subject, const Freshness& freshness, std::s
     }
   };
   if (freshness.allow_stale) add("max_stale", format_duration(freshness.max_stale));
+  // Earlier releases cannot read named ports, zones and tagged addresses.
+  if (subject.kind != Subject::Kind::owner) add("extended", "true");
+  add("tag", subject.selection.tag);
+  add("port", subject.selection.port);
+  add("zone", subject.selection.zone);
+  if (subject.selection.picks) add("pick", "true");
   add("part", part);
   add("dc", subject.datacenter);
   if (subject.only_passing) add("passing", "true");

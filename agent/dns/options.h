@@ -23,6 +23,8 @@ struct DnsOptions {
   bool only_passing = false;
   bool fails_over = false;  ///< A service without instances is looked up in other datacenters.
   bool node_meta_txt = true;
+  /// The availability zone for questions about a service that name none; "" = none.
+  std::string preferred_zone;
 
   std::uint32_t node_ttl_s = 0;
   /// Keys are service names in lower case, "prefix*" or "*".

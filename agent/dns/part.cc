@@ -42,14 +42,18 @@ void take_part(ServiceFinding& found, std::uint32_t part, const PartLimits& limi
   std::vector<Instance>& instances = found.instances;
   std::uint64_t bytes = 0;
   for (const Instance& instance : instances) bytes += bytes_of(instance);
-  if (instances.size() <= limits.instances_max && bytes <= limits.bytes_max) return;
+  for (const Instance& instance : found.failing) bytes += bytes_of(instance);
+  const std::size_t all = instances.size() + found.failing.size();
+  if (all <= limits.instances_max && bytes <= limits.bytes_max) return;
+  found.failing.clear();
+  for (Instance& instance : instances) instance.zone.clear();
   if (!found.nearest_first) turn_to(instances, part);
   std::size_t count = 0;
   for (bytes = 0; count < std::min(instances.size(), limits.instances_max); ++count) {
     bytes += bytes_of(instances[count]);
     if (bytes > limits.bytes_max && count > 0) break;
   }
-  found.is_part = count < instances.size();
+  found.is_part = count < all;
   instances.resize(count);
 }
 

@@ -4,6 +4,7 @@
 #include <array>
 #include <initializer_list>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "agent/dns/name.h"
@@ -38,21 +39,33 @@ std::string join(const Labels& labels, std::size_t begin, std::size_t end) {
   return text;
 }
 
-/// Reads the labels between keyword and domain: none, a datacenter, or "dc1.dc". False if they are
-/// not valid.
-bool read_place(const Labels& labels, std::size_t begin, Asked& asked) {
-  const std::size_t count = labels.size() - begin;
-  if (count == 1) asked.datacenter = labels[begin];
-  if (count <= 1) return true;
-  if (count % 2 != 0) return false;
+bool has_selector(const Asked& asked) {
+  return !asked.selection.port.empty() || !asked.selection.zone.empty();
+}
+
+/// Reads pairs of a value and its kind, such as "dc1.dc" and "http.port", up to the domain.
+bool read_pairs(const Labels& labels, std::size_t begin, Asked& asked) {
+  if ((labels.size() - begin) % 2 != 0) return false;
   for (std::size_t i = begin; i < labels.size(); i += 2) {
     const std::string& kind = labels[i + 1];
     if (kind == "dc") {
       asked.datacenter = labels[i];
+    } else if (kind == "port") {
+      asked.selection.port = labels[i];
+    } else if (kind == "zone") {
+      asked.selection.zone = labels[i];
     } else if ((kind != "ns" && kind != "ap") || labels[i] != "default") {
       return false;
     }
   }
+  return true;
+}
+
+/// Reads the labels between keyword and domain: none, a datacenter, or pairs. False if they are not
+/// valid.
+bool read_place(const Labels& labels, std::size_t begin, Asked& asked) {
+  if (labels.size() - begin != 1) return read_pairs(labels, begin, asked);
+  asked.datacenter = labels[begin];
   return true;
 }
 
@@ -65,11 +78,11 @@ void read_service(const Labels& labels, std::size_t count, Asked& asked) {
   asked.kind = Asked::Kind::service;
   if (is_rfc2782(labels, count)) {
     asked.name = labels[0].substr(1);
-    if (labels[1] != "_tcp") asked.tag = labels[1].substr(1);
+    if (labels[1] != "_tcp") asked.selection.tag = labels[1].substr(1);
     return;
   }
   asked.name = labels[count - 1];
-  asked.tag = join(labels, 0, count - 1);
+  asked.selection.tag = join(labels, 0, count - 1);
 }
 
 void read_prepared_query(const Labels& labels, std::size_t count, Asked& asked) {
@@ -130,20 +143,46 @@ bool is_branch(const Labels& labels, const std::string& datacenter) {
     Asked ignored;
     return read_place(labels, at, ignored);
   }
+  // The end of a name with a port or a zone, which may begin with the kind of a pair.
+  if (const std::size_t odd = labels.size() % 2; at == 0 && !labels.empty()) {
+    Asked end;
+    const bool is_kind = odd == 1 && (labels[0] == "port" || labels[0] == "zone");
+    const bool is_valid =
+        (odd == 0 || is_kind || labels[0] == "dc") && read_pairs(labels, odd, end);
+    if (is_valid && (is_kind || has_selector(end))) return true;
+  }
   skip(Names{datacenter});
   skip(Names{"dc"});
   return at == labels.size();
 }
 
+/// Reads the name of a service with a port or a zone. That may be called "query" or "node", so the
+/// last keyword is not always the one that counts. False for other names.
+bool read_selected_service(const Labels& labels, const std::string& datacenter, Asked& asked) {
+  if (labels.empty() || labels.back() == datacenter) return false;
+  for (std::size_t pairs = 2; pairs < labels.size(); pairs += 2) {
+    const std::size_t at = labels.size() - pairs - 1;
+    if (labels[at] != "service" && labels[at] != "pick") continue;
+    Asked read = asked;
+    if (!read_pairs(labels, at + 1, read) || !has_selector(read)) return false;
+    read_service(labels, at, read);
+    read.selection.picks = labels[at] == "pick";
+    asked = std::move(read);
+    return true;
+  }
+  return false;
+}
+
 void read_ours(const Labels& labels, Type type, const std::string& datacenter, Asked& asked) {
+  if (read_selected_service(labels, datacenter, asked)) return;
   for (std::size_t i = labels.size(); i-- > 0;) {
     const std::string& label = labels[i];
     // Consul does not know "pick", so there may be a datacenter of that name.
     const bool is_datacenter = label == "pick" && label == datacenter;
     if (!is_datacenter && std::ranges::find(keywords, label) != keywords.end()) {
-      if (!read_place(labels, i + 1, asked)) return;
+      if (!read_place(labels, i + 1, asked) || has_selector(asked)) return;
       if (label == "service" || label == "pick") read_service(labels, i, asked);
-      asked.picks = label == "pick";
+      asked.selection.picks = label == "pick";
       if (label == "node" && i > 0) {
         asked.kind = Asked::Kind::node;
         asked.name = join(labels, 0, i);
@@ -167,7 +206,8 @@ std::optional<Zone> Zone::from(const DnsOptions& options) {
   if (!domain || domain->size() == 1) return std::nullopt;
   Zone zone{.domain = std::move(*domain),
             .alt_domain = std::nullopt,
-            .datacenter = to_lower_ascii(options.datacenter)};
+            .datacenter = to_lower_ascii(options.datacenter),
+            .preferred_zone = options.preferred_zone};
   if (!options.alt_domain.empty()) {
     zone.alt_domain = name_from_text(options.alt_domain);
     if (!zone.alt_domain || zone.alt_domain->size() == 1) return std::nullopt;
@@ -213,6 +253,10 @@ Asked read_question(const Query& query, const Zone& zone) {
   const bool names_nothing = asked.kind == Asked::Kind::nothing ||
                              (asked.kind == Asked::Kind::service && asked.name == "_tcp");
   if (names_nothing && is_branch(labels, zone.datacenter)) asked.kind = Asked::Kind::branch;
+  const bool is_here = asked.datacenter.empty() || asked.datacenter == zone.datacenter;
+  if (asked.kind == Asked::Kind::service && is_here && asked.selection.zone.empty()) {
+    asked.selection.zone = zone.preferred_zone;
+  }
   return asked;
 }
 

@@ -18,6 +18,7 @@ struct Zone {
   std::string domain;  ///< As in agent/dns/name.h.
   std::optional<std::string> alt_domain;
   std::string datacenter;
+  std::string preferred_zone = {};  ///< An availability zone, unlike this struct.
 
   /// nullopt if the configuration contains an invalid name.
   static std::optional<Zone> from(const DnsOptions& options);
@@ -39,8 +40,7 @@ struct Asked {
   Kind kind = Kind::outside;
   std::string name;        ///< In lower case; an address in the form of inet_ntop().
   std::string datacenter;  ///< If the name has one.
-  std::string tag;         ///< For services; "" = any.
-  bool picks = false;      ///< Only one instance, as /v1/pick does.
+  Selection selection;     ///< For services. With `picks` only one instance, as /v1/pick does.
   std::string address;     ///< 4 or 16 bytes, for `address` and `reverse`.
   std::string domain;      ///< The end of the question that is our domain, in its original case.
 };

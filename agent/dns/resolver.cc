@@ -5,6 +5,7 @@
 
 #include "agent/dns/name.h"
 #include "agent/dns/records.h"
+#include "agent/dns/selection.h"
 #include "base/core/assert.h"
 #include "base/run/log.h"
 
@@ -21,6 +22,20 @@ constexpr std::size_t names_max = 16;
 constexpr std::size_t remote_lookups_max = 512;
 constexpr std::uint16_t class_in = 1;
 constexpr std::uint16_t class_any = 255;
+
+/// The subject for a question that a part of a large service cannot answer: the part may lack the
+/// few instances with that port, and does not tell how healthy a zone is.
+std::optional<Subject> narrowed(const Subject& whole, const Asked& asked, const Finding& finding,
+                                const DnsOptions& options) {
+  const auto* found = std::get_if<ServiceFinding>(&finding.what);
+  const Selection& selection = asked.selection;
+  if (found == nullptr || !found->is_part) return std::nullopt;
+  if (selection.port.empty() && selection.zone.empty()) return std::nullopt;
+  Subject subject = whole;
+  subject.selection = selection;
+  subject.only_passing = options.only_passing;
+  return subject;
+}
 
 }  // namespace
 
@@ -134,6 +149,10 @@ Resolver::Now Resolver::now(std::string_view message, const Asker& asker) {
   Known known;
   if (const auto subject = subject_of(asked, setting_->zone)) {
     known = views_.at_hand(*subject);
+    if (const auto some =
+            known ? narrowed(*subject, asked, *known, setting_->options) : std::nullopt) {
+      known = views_.at_hand(*some);
+    }
     if (known && needs_failover(asked, *known)) known = views_.at_hand(failover_of(asked));
     if (!known) return {.known = false};
     const bool pass_on = asked.kind == Asked::Kind::reverse && known->is_nothing();
@@ -170,14 +189,14 @@ bool Resolver::needs_failover(const Asked& asked, const Finding& finding) const 
     return false;
   }
   const auto* found = std::get_if<ServiceFinding>(&finding.what);
-  return found == nullptr || std::ranges::none_of(found->instances, [&](const Instance& one) {
-           return has_tag(one, asked.tag);
-         });
+  return found == nullptr || !has_match(*found, asked.selection);
 }
 
 Subject Resolver::failover_of(const Asked& asked) const {
-  return {
-      Subject::Kind::failover, asked.tag + "." + asked.name, {}, setting_->options.only_passing};
+  return {Subject::Kind::failover,
+          asked.selection.tag + "." + asked.name,
+          {},
+          setting_->options.only_passing};
 }
 
 Task<Result<Known>> Resolver::look_up(Subject subject) {
@@ -197,6 +216,10 @@ Task<Reply> Resolver::resolve(Query query, Asked asked, Transport transport, int
   Known known;
   if (const auto subject = subject_of(asked, setting_->zone)) {
     Result<Known> found = co_await look_up(*subject);
+    if (auto some = found ? narrowed(*subject, asked, **found, setting_->options) : std::nullopt) {
+      // Without a server, the part is a better answer than none.
+      if (auto selected = co_await look_up(std::move(*some))) found = std::move(selected);
+    }
     if (found && needs_failover(asked, **found)) found = co_await look_up(failover_of(asked));
     if (!found) co_return Reply{.rcode = Rcode::server_failure};
     known = std::move(*found);

@@ -16,6 +16,7 @@
 #include "api/audit/entry.h"
 #include "api/codec/reader.h"
 #include "api/http/held_upload.h"
+#include "api/http/target.h"
 #include "api/rest/respond.h"
 #include "api/rest/token.h"
 #include "api/rpc/cancel_relay.h"
@@ -106,6 +107,9 @@ Task<api::Response> forward(ForwardContext* context, api::Request request, std::
   // The request may live on as a shared query.
   if (auto* entry = std::exchange(request.audit, nullptr)) entry->is_forwarded = true;
   allow_stale_discovery(request, context->discovery_max_stale);
+  if (request.path.starts_with("/v1/pick/") && request.parameter("zone") == "_agent") {
+    api::set_parameter(request, "zone", context->zone);
+  }
   if (api::waits_in_line(request)) co_return co_await context->locks.take(std::move(request));
   if (is_blocking(request)) co_return context->queries.park(std::move(request));
   if (ReadCache::serves(request)) co_return co_await context->views.read(std::move(request));

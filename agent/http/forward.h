@@ -28,6 +28,7 @@ struct ForwardContext {
   Nanos discovery_max_stale{};
   const OwnTokens* tokens = nullptr;  ///< For the recovery token, which no server knows.
   std::string node = {};
+  std::string zone = {};  ///< What `?zone=_agent` stands for.
   api::RemoteLocks locks{link.loop(), system_clock(), [to = &link](auto request, auto cancel) {
                            return to->call_until(std::move(request), std::move(cancel));
                          }};

@@ -12,6 +12,7 @@
 #include "api/http/target.h"
 #include "base/core/percent.h"
 #include "base/core/text.h"
+#include "base/run/log.h"
 
 namespace conclave::agent {
 
@@ -49,6 +50,7 @@ std::string body_of(api::Response& response) {
 }
 
 ErrorCode code_of(int status, Reason reason) {
+  if (status == 400) return ErrorCode::bad_request;
   if (status == 403) return ErrorCode::denied;
   return reason == Reason::no_leader ? ErrorCode::no_leader : ErrorCode::failed;
 }
@@ -125,9 +127,23 @@ Task<Result<void>> CatalogClient::write(std::string path, std::string body, std:
 
 Task<Result<void>> CatalogClient::register_node(CatalogRegistration registration,
                                                 std::string token) {
-  std::string body = api::to_json(registration);
-  return write("/v1/catalog/register", std::move(body), std::move(registration.id),
-               std::move(token));
+  const auto send = [&] {
+    return write("/v1/catalog/register", api::to_json(registration), registration.id, token);
+  };
+  if (!registration.service || registration.service->ports.empty()) co_return co_await send();
+  if (!servers_lack_ports_) {
+    Result<void> done = co_await send();
+    // The ports are valid, so a 400 comes from a server that does not know the field.
+    servers_lack_ports_ = !done && (done.error().code == ErrorCode::bad_request ||
+                                    done.error().reason == Reason::feature_level_too_low);
+    if (!servers_lack_ports_) co_return done;
+    log_warn("agent",
+             "The catalog gets only the default port of services with named ports, until all "
+             "servers are upgraded: {}",
+             done.error().message);
+  }
+  registration.service->ports.clear();
+  co_return co_await send();
 }
 
 Task<Result<void>> CatalogClient::deregister(CatalogDeregistration deregistration,
@@ -137,6 +153,7 @@ Task<Result<void>> CatalogClient::deregister(CatalogDeregistration deregistratio
 }
 
 Task<Result<api::CatalogImage>> CatalogClient::node_image(std::string node, std::string token) {
+  servers_lack_ports_ = false;
   api::CatalogImage image;
   const std::string name = api::percent_encode(node);
   const std::string services_path = "/v1/catalog/node-services/" + name;

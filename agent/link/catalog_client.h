@@ -1,8 +1,8 @@
 #pragma once
 
 /// The agent's calls to the catalog: typed, and made as HTTP requests through Upstream. Agent loop.
-/// Errors: `denied` for 403, `no_leader` when no server or no leader could be reached, `failed`
-/// otherwise, with the server's text.
+/// Errors: `bad_request` for 400, `denied` for 403, `no_leader` when no server or no leader could
+/// be reached, `failed` otherwise, with the server's text.
 
 #include <cstdint>
 #include <optional>
@@ -71,6 +71,8 @@ class CatalogClient {
 
   // One write at a time. Writes are numbered, so that a late copy of an earlier one, from a server
   // that had stood still, does nothing (api::agent_write_header).
+  /// If the servers refuse named ports, services are registered with only their default port until
+  /// the next node_image().
   Task<Result<void>> register_node(CatalogRegistration registration, std::string token);
   /// `node_id`: this agent's.
   Task<Result<void>> deregister(CatalogDeregistration deregistration, std::string node_id,
@@ -85,6 +87,7 @@ class CatalogClient {
                            std::string token);
   api::Upstream& upstream_;
   std::uint64_t last_write_ = 0;  ///< Its number. The servers say where to begin.
+  bool servers_lack_ports_ = false;
 };
 
 }  // namespace conclave::agent

@@ -7,6 +7,7 @@
 #include "agent/rules/definitions.h"
 #include "agent/rules/status.h"
 #include "agent/rules/sync_timing.h"
+#include "api/model/discovery/instance_rules.h"
 #include "base/run/log.h"
 
 namespace conclave::agent {
@@ -50,7 +51,11 @@ void LocalState::set_options(LocalOptions options) {
   }
   // The data directory is where it was at start-up.
   options.data_dir = options_.data_dir;
+  const bool has_moved = options.locality != options_.locality;
   options_ = std::move(options);
+  if (has_moved) {
+    for (const auto& [id, record] : services_) set_service_row(record.definition);
+  }
   on_change_();
 }
 
@@ -98,6 +103,7 @@ void LocalState::keep_registered(const std::string& service_id) {
 
 void LocalState::set_service_row(const api::ServiceDefinition& service) {
   api::NodeService wanted = catalog_service(service);
+  api::inherit_locality(wanted, options_.locality);
   const auto before = services_.find(service.id);
   const bool retagged = before != services_.end() && before->second.definition.tags != service.tags;
   LocalService& row = image_.services[service.id];

@@ -18,6 +18,7 @@ struct LocalOptions {
   std::string data_dir;
   /// This node as the catalog is to show it; indexes unused.
   api::Node node;
+  api::Locality locality;  ///< Of the services that have none of their own.
   ScriptPolicy scripts;
   Nanos check_update_interval{
       std::chrono::minutes(5)};  ///< 0 = every change of output is told at once.

@@ -66,9 +66,18 @@ Hash hash_of(const api::ServiceAddress& address) {
       .hash();
 }
 
-Hash hash_of(const std::vector<std::string>& list) {
+Hash hash_of(const api::ServicePort& port) {
+  return StructHash("ServicePort")
+      .add("Name", hash_of(port.name))
+      .add("Port", hash_of(port.port))
+      .add("Default", hash_of(port.is_default))
+      .hash();
+}
+
+template <class T>
+Hash hash_of(const std::vector<T>& list) {
   Hash hash = 0;
-  for (const std::string& text : list) hash = in_order(hash, fnv1(text));
+  for (const T& one : list) hash = in_order(hash, hash_of(one));
   return hash;
 }
 
@@ -84,7 +93,7 @@ Hash hash_of(const std::map<std::string, T>& map) {
 std::string content_hash(const api::AgentService& service) {
   constexpr std::uint64_t hidden = 0;
   constexpr std::int64_t null = 0;
-  const Hash hash = StructHash("AgentService")
+  StructHash hash = StructHash("AgentService")
                         .add("Kind", hash_of(service.kind))
                         .add("ID", hash_of(service.id))
                         .add("Service", hash_of(service.service))
@@ -101,9 +110,10 @@ std::string content_hash(const api::AgentService& service) {
                         .add("ContentHash", hash_of(std::string()))
                         .add("Proxy", hash_of(null))
                         .add("Connect", hash_of(null))
-                        .add("PeerName", hash_of(std::string()))
-                        .hash();
-  return fmt::format("{:x}", hash);
+                        .add("PeerName", hash_of(std::string()));
+  // A service without named ports keeps the hash that it had before they existed.
+  if (!service.ports.empty()) hash.add("Ports", hash_of(service.ports));
+  return fmt::format("{:x}", hash.hash());
 }
 
 }  // namespace conclave::agent

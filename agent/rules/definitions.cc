@@ -6,6 +6,7 @@
 
 #include "agent/rules/address.h"
 #include "agent/rules/status.h"
+#include "api/model/discovery/instance_rules.h"
 #include "base/core/text.h"
 
 namespace conclave::agent {
@@ -86,6 +87,7 @@ void normalise(api::CheckDefinition& check) {
 
 void normalise(api::ServiceDefinition& service) {
   if (service.id.empty()) service.id = service.name;
+  service.port = api::default_port(service.port, service.ports);
   if (service.check) {
     service.checks.insert(service.checks.begin(), std::move(*service.check));
     service.check.reset();
@@ -105,6 +107,7 @@ api::NodeService catalog_service(const api::ServiceDefinition& service) {
   row.tagged_addresses = service.tagged_addresses;
   row.meta = service.meta;
   row.port = service.port;
+  row.ports = service.ports;
   row.socket_path = service.socket_path;
   row.enable_tag_override = service.enable_tag_override;
   row.locality = service.locality;
@@ -145,6 +148,7 @@ api::AgentService agent_service(const api::NodeService& service, std::string_vie
   shown.tags = service.tags;
   shown.meta = service.meta;
   shown.port = service.port;
+  shown.ports = service.ports;
   shown.address = service.address;
   shown.socket_path = service.socket_path;
   shown.tagged_addresses = service.tagged_addresses;

@@ -28,7 +28,8 @@ bool is_empty(const api::CheckDefinition& check);
 /// DeregisterCriticalServiceAfter to at least one minute.
 void normalise(api::CheckDefinition& check);
 
-/// The ID defaults to the name. Check becomes the first of Checks, and empty checks are dropped.
+/// The ID defaults to the name, and Port to the default of Ports.
+/// Check becomes the first of Checks, and empty checks are dropped.
 /// The others are normalised and bound to the service; their ID defaults to `service:<id>`, or to
 /// `service:<id>:<n>` if there are several, and their name to `Service '<name>' check`.
 void normalise(api::ServiceDefinition& service);

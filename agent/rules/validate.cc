@@ -6,6 +6,7 @@
 #include "agent/rules/address.h"
 #include "agent/rules/definitions.h"
 #include "agent/rules/status.h"
+#include "api/model/discovery/instance_rules.h"
 #include "base/core/text.h"
 
 namespace conclave::agent {
@@ -85,6 +86,7 @@ Result<void> validate_meta(const api::StringMap& meta, bool allow_reserved) {
 Result<void> validate_service(const api::ServiceDefinition& service) {
   if (service.name.empty()) return refuse("Missing service name");
   if (is_unspecified_address(service.address)) return refuse("Invalid service address");
+  CONCLAVE_TRY(api::check_ports(service.port, service.ports));
   if (service.weights) {
     if (const char* fault = weights_fault(*service.weights)) {
       return refuse(std::string("Invalid Weights: ") + fault);

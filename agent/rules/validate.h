@@ -19,7 +19,7 @@ struct ScriptPolicy {
   bool files_only = false;  ///< enable_local_script_checks
 };
 
-/// Checks name, address, weights, metadata and checks. Errors are ErrorCode::bad_request.
+/// Checks name, address, ports, weights, metadata and checks. Errors are ErrorCode::bad_request.
 Result<void> validate_service(const api::ServiceDefinition& service);
 
 /// Checks name, status and definition of a check that is registered by itself.

@@ -40,8 +40,8 @@ constexpr std::string_view known_parameters[] = {
     "logjson",
     "loglevel", "max_stale", "name", "near", "node", "node-meta", "note", "now", "ns", "offset",
     "old", "on", "once", "order", "owner", "partition", "passing", "path", "pause", "peer", "pem",
-    "per", "plan", "policy", "prefix", "pretty", "prune", "raw", "reason", "recent", "recurse",
-    "refill", "relay-factor", "release", "replace-existing-checks", "resource", "retry",
+    "per", "plan", "policy", "port", "prefix", "pretty", "prune", "raw", "reason", "recent",
+    "recurse", "refill", "relay-factor", "release", "replace-existing-checks", "resource", "retry",
     "revision", "role", "seen", "segment", "separator", "seperator", "service", "servicename",
     "session", "shared", "snapshot", "sort", "stale", "state", "tag", "task", "to", "token",
     "touch", "ttl", "unpermitted", "untried", "value", "wait", "wan", "with", "worker", "zone"};

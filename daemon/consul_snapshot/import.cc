@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "api/model/discovery/instance_rules.h"
 #include "api/model/record.h"
 #include "base/core/text.h"
 #include "daemon/command/command.h"
@@ -54,35 +55,6 @@ struct SessionChecks {
     return api::FieldTable{api::field(0, "Checks", &SessionChecks::checks)};
   }
 };
-
-/// Since Consul 1.22 a service may have named ports instead of Port.
-struct NamedPort {
-  std::int64_t port = 0;
-  bool is_default = false;
-  static constexpr auto fields() {
-    return api::FieldTable{api::field(0, "Port", &NamedPort::port),
-                           api::field(0, "Default", &NamedPort::is_default)};
-  }
-};
-struct ServicePorts {
-  std::vector<NamedPort> ports;
-  static constexpr auto fields() {
-    return api::FieldTable{api::field(0, "Ports", &ServicePorts::ports)};
-  }
-};
-struct RegisteredPorts {
-  ServicePorts service;
-  static constexpr auto fields() {
-    return api::FieldTable{api::field(0, "Service", &RegisteredPorts::service)};
-  }
-};
-
-Result<std::int64_t> default_port(const ConsulRecord& record) {
-  CONCLAVE_TRY_ASSIGN(const auto registered, decode<RegisteredPorts>(record));
-  const std::vector<NamedPort>& ports = registered.service.ports;
-  const auto found = std::ranges::find(ports, true, &NamedPort::is_default);
-  return found == ports.end() ? 0 : found->port;
-}
 
 api::Node node_of(const ConsulRegistration& registration) {
   return {.id = registration.id,
@@ -158,15 +130,16 @@ Result<void> ConsulImport::take_registration(const ConsulRecord& record) {
   CONCLAVE_TRY(write(node_rows_, registration.create_index,
                      [&](Step& step) { return ensure_node(step, node_of(registration)); }));
   if (auto service = registration.service) {
-    if (service->port == 0) {
-      CONCLAVE_TRY_ASSIGN(service->port, default_port(record));
-    }
+    // Since Consul 1.22 a service may have named ports instead of Port.
+    service->port = api::default_port(service->port, service->ports);
+    if (api::has_discovery_fields(*service)) meta_.feature_level = discovery_level;
     CONCLAVE_TRY(write(node_rows_, service->create_index, [&](Step& step) {
       ensure_service(step, registration.node, *service);
       return std::string();
     }));
   }
   if (const auto& check = registration.check) {
+    if (api::has_discovery_fields(*check)) meta_.feature_level = discovery_level;
     CONCLAVE_TRY(write(node_rows_, check->create_index,
                        [&](Step& step) { return ensure_check(step, *check); }));
   }
@@ -248,7 +221,7 @@ Result<void> ConsulImport::take_access(const ConsulRecord& record) {
 
 Result<void> ConsulImport::write_access() {
   if (access_.empty()) return {};
-  meta_.feature_level = access_control_level;
+  meta_.feature_level = std::max(meta_.feature_level, access_control_level);
   arrange_access(access_);
   MemoryRows rows;
   for (const api::AclObject& object : access_) {
@@ -275,8 +248,12 @@ Result<void> ConsulImport::write(MemoryRows& rows, std::uint64_t revision,
   Step step(rows, ApplyTime{});
   step.meta() = meta_;
   step.meta().revision = std::max<std::uint64_t>(revision, 1) - 1;
+  // At a higher level the step would write a history, which a snapshot does not have.
+  const std::uint64_t level = meta_.feature_level;
+  step.meta().feature_level = std::min(level, access_control_level);
   std::string error = change(step);
   meta_ = step.meta();
+  meta_.feature_level = level;
   return error.empty() ? Result<void>{} : refuse(std::move(error));
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/dns/finding_record.h"
+#include "agent/dns/selection.h"
 #include "api/codec/reader.h"
 #include "base/core/text.h"
 #include "daemon/dns/look.h"
@@ -39,7 +40,8 @@ struct LookUp {
   dns::Subject subject;
   Viewer viewer;
   std::uint32_t part = 0;
-  Sight sight;  ///< For a prepared query: as it was when the request arrived.
+  bool is_extended = false;  ///< The agent can read named ports, zones and tagged addresses.
+  Sight sight;               ///< For a prepared query: as it was when the request arrived.
 
   Interest interest() const {
     switch (subject.kind) {
@@ -87,7 +89,12 @@ struct LookUp {
     // Everybody who shares this result gets the same order. DNS shuffles it for each answer.
     Rng rng(stored_revision(rows));
     dns::Finding finding = look_up(rows, subject, viewer, rng);
-    if (auto* found = std::get_if<dns::ServiceFinding>(&finding.what)) take_part(*found, part);
+    if (!is_extended) drop_extensions(finding);
+    if (auto* found = std::get_if<dns::ServiceFinding>(&finding.what)) {
+      if (subject.only_passing) drop_warned(*found);
+      if (subject.selection != dns::Selection{}) narrow(*found, subject.selection);
+      take_part(*found, part);
+    }
     output.text() = dns::encode_finding(finding);
     return {.index = index(rows), .form = Form::binary};
   }
@@ -109,6 +116,7 @@ Task<api::Response> look_elsewhere(ServerContext* context, Requester requester,
   found.is_part = false;
   dns::Finding finding{.revision = 0, .what = {}, .datacenter = result.datacenter};
   if (!entries.empty()) finding.what = std::move(found);
+  if (!request.has_parameter("extended")) drop_extensions(finding);
   co_return api::text_response(200, dns::encode_finding(finding));
 }
 
@@ -149,6 +157,15 @@ Task<api::Response> look(ServerContext* context, Requester requester, api::Reque
   const auto part = parse_u64(request.parameter("part").value_or("0"));
   if (!part || *part >= dns::parts) return refused(ErrorCode::bad_request, "Invalid part");
   query.part = static_cast<std::uint32_t>(*part);
+  query.is_extended = request.has_parameter("extended");
+  if constexpr (kind == Kind::service) {
+    const auto text = [&](const char* key) {
+      return std::string(request.parameter(key).value_or(""));
+    };
+    query.subject.selection = {text("tag"), text("port"), text("zone"),
+                               request.has_parameter("pick")};
+    query.subject.only_passing = request.has_parameter("passing");
+  }
   if constexpr (kind == Kind::query) {
     query.viewer.agent_node = near_agent(requester);
     if (request.has_parameter("failover")) query.viewer.datacenter = context->settings->datacenter;

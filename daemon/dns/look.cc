@@ -39,6 +39,38 @@ std::uint16_t to_u16(std::int64_t number) {
 
 dns::Meta meta_of(const api::Node& node) { return {node.meta.begin(), node.meta.end()}; }
 
+std::string_view address_in(std::string_view address) { return address; }
+std::string_view address_in(const api::ServiceAddress& tagged) { return tagged.address; }
+
+/// Sets the IPs that the tagged addresses of a node or a service have in place of `address`.
+template <class Tagged>
+void add_tagged_ips(const Tagged& all, const std::string& address, bool has_wan_addresses,
+                    dns::TaggedIps& ips) {
+  const auto add = [&](const char* lan_tag, const char* wan_tag, std::size_t size,
+                       std::string& ip) {
+    const auto found = all.find(has_wan_addresses ? wan_tag : lan_tag);
+    if (found == all.end()) return;
+    const std::string_view text = address_in(found->second);
+    if (text == address) return ip.clear();
+    if (has_wan_addresses) {
+      // `wan` has precedence in its family, and agents fill the other tags with the LAN address.
+      const auto lan = all.find(lan_tag);
+      if (lan != all.end() && address_in(lan->second) == text) return;
+      if (dns::address_bytes(address).size() == size) return;
+    }
+    if (std::string bytes = dns::address_bytes(std::string(text)); bytes.size() == size)
+      ip = std::move(bytes);
+  };
+  add("lan_ipv4", "wan_ipv4", 4, ips.v4);
+  add("lan_ipv6", "wan_ipv6", 16, ips.v6);
+}
+
+std::vector<dns::NamedPort> ports_of(const api::NodeService& service) {
+  std::vector<dns::NamedPort> ports;
+  for (const api::ServicePort& one : service.ports) ports.push_back({one.name, to_u16(one.port)});
+  return ports;
+}
+
 dns::Instance instance_of(const api::Node& node, const api::NodeService& service, Health health,
                           bool has_wan_addresses) {
   dns::Instance instance;
@@ -56,6 +88,12 @@ dns::Instance instance_of(const api::Node& node, const api::NodeService& service
   instance.warning = health == Health::warning;
   instance.weight = to_u16(instance.warning ? service.weights.warning : service.weights.passing);
   instance.tags = service.tags;
+  instance.ports = ports_of(service);
+  if (service.address.empty()) {
+    add_tagged_ips(node.tagged_addresses, node.address, has_wan_addresses, instance.tagged);
+  }
+  add_tagged_ips(service.tagged_addresses, instance.reached_at(), has_wan_addresses,
+                 instance.tagged);
   return instance;
 }
 
@@ -66,8 +104,13 @@ dns::ServiceFinding look_up_service(const ReadRows& rows, const std::string& nam
   visit_wanted_instances(
       rows, name, {}, [&](const api::Node& node, const api::NodeService& service) {
         const Health health = health_of(rows, node.node, service.id);
-        if (health == Health::critical) return;
-        found.instances.push_back(instance_of(node, service, health, has_wan_addresses));
+        const std::string zone = service.locality ? service.locality->zone : "";
+        if (health != Health::critical) {
+          found.instances.push_back(instance_of(node, service, health, has_wan_addresses));
+          found.instances.back().zone = zone;
+        } else if (!zone.empty()) {
+          found.failing.push_back({.tags = service.tags, .ports = ports_of(service), .zone = zone});
+        }
       });
   return found;
 }
@@ -131,7 +174,10 @@ dns::Finding look_up(const PermittedRows& rows, const dns::Subject& subject, con
       break;
     case Kind::node:
       if (const auto node = find_node(rows, subject.name)) {
-        finding.what = dns::NodeFinding{node->node, node->address, meta_of(*node)};
+        dns::NodeFinding found{node->node, node->address, meta_of(*node)};
+        add_tagged_ips(node->tagged_addresses, node->address, viewer.has_wan_addresses,
+                       found.tagged);
+        finding.what = std::move(found);
       }
       break;
     case Kind::query:

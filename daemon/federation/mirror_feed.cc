@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <set>
 
+#include "api/model/discovery/instance_rules.h"
 #include "base/core/assert.h"
 #include "base/core/bytes.h"
 #include "base/core/printable.h"
+#include "daemon/command/feature_level.h"
 #include "daemon/read/health_read.h"
 #include "daemon/state/change_set.h"
 #include "daemon/tables/changes.h"
@@ -140,6 +142,10 @@ class FeedWriter {
       ServiceImage& image = step_.services.emplace_back();
       image.service = {name, std::min(index, through)};
       for (api::ServiceEntry& entry : list_health(rows, name, {}, false).entries) {
+        if (request_.feature_level < discovery_level) {
+          api::drop_discovery_fields(entry.service);
+          for (api::HealthCheck& check : entry.checks) api::drop_discovery_fields(check);
+        }
         image.instances.push_back(
             {std::move(entry.node), std::move(entry.service), std::move(entry.checks)});
       }

@@ -52,6 +52,8 @@ struct FeedRequest {
   std::uint64_t after = 0;  ///< 0 = send everything, as one step.
   bool is_probe = false;    ///< Only check the permissions.
   std::string source;       ///< This cluster.
+  /// The feature level of the mirror's cluster, which gets only the fields that it can store.
+  std::uint64_t feature_level = 0;
 };
 
 /// Writes the steps after `request.after`. Refuses if the token may not read all of what they would

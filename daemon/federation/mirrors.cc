@@ -4,6 +4,7 @@
 #include "base/core/assert.h"
 #include "base/run/log.h"
 #include "daemon/tables/federation.h"
+#include "daemon/tables/meta.h"
 
 namespace conclave::daemon {
 namespace {
@@ -85,6 +86,8 @@ Task<Result<std::string>> MirrorFollower::ask_source(api::Mirror mirror, bool is
     request.query.push_back({"index", std::to_string(idle_feed_index)});
     request.query.push_back({"wait", feed_wait});
   }
+  const std::uint64_t level = read_meta(parts_.reader.open().rows()).feature_level;
+  request.query.push_back({"level", std::to_string(level)});
   api::set_parameter(request, "after", std::to_string(mirror.position));
   if (!mirror.sealed_token.data.empty()) {
     auto token = parts_.seal->reveal(mirror.sealed_token.data);

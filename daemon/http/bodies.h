@@ -9,15 +9,21 @@
 
 #include "api/model/kv.h"
 #include "api/model/prepared_query.h"
+#include "api/rest/ignored_fields.h"
 #include "base/core/result.h"
 #include "daemon/command/command.h"
 #include "daemon/request/context.h"
 
 namespace conclave::daemon {
 
-/// /v1/catalog/register and /v1/catalog/deregister.
-Result<Register> parse_register(std::string_view body, const ServerSettings& settings);
+/// /v1/catalog/register and /v1/catalog/deregister. `warnings` gets the fields without effect.
+Result<Register> parse_register(std::string_view body, const ServerSettings& settings,
+                                api::FieldWarnings& warnings);
 Result<Deregister> parse_deregister(std::string_view body, const ServerSettings& settings);
+
+/// The warning for a node's `Locality` that no service of the same request inherits.
+inline constexpr std::string_view unused_locality =
+    "Locality has no effect: only the services of the same request inherit it";
 
 /// Parses a session create request, leaving the ID empty. Applies the defaults, merges Checks and
 /// NodeChecks, and enforces the rules for LockDelay and TTL. `node` is the default node.
@@ -31,6 +37,7 @@ Result<api::PreparedQuery> parse_prepared_query(std::string_view body);
 struct ParsedTxn {
   Txn txn;
   std::vector<TxnError> errors;  ///< Operations that could not be parsed.
+  api::FieldWarnings warnings;
 };
 /// Parses a /v1/txn body. Fails for an oversized body or value, too many operations or invalid
 /// JSON.

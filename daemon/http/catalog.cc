@@ -162,13 +162,15 @@ const std::string* name_unchecked_by(const CommandBody& body) {
 
 /// Both answer `true` whether or not anything changed.
 Task<api::Response> commit_body(ServerContext* context, Requester requester, api::Request request,
-                                CommandBody body) {
+                                CommandBody body, api::FieldWarnings warnings = {}) {
   auto command = make_command(request, std::move(body));
   if (!command.has_value()) co_return api::error_response(command.error());
   auto place = place_of(request);
   if (!place) {
-    const auto outcome = co_await commit(context, &requester, std::move(*command));
-    co_return outcome ? api::json_response("true") : api::error_response(outcome.error());
+    const auto outcome =
+        co_await commit_to_catalog(context, &requester, std::move(*command), &warnings);
+    if (!outcome) co_return api::error_response(outcome.error());
+    co_return api::with_warnings(api::json_response("true"), warnings);
   }
   if (const std::string* name = name_unchecked_by(command->body)) {
     std::string objection = co_await name_conflict(context, &requester, *name, place->node_id);
@@ -236,9 +238,11 @@ Task<api::Response> catalog::node_services(ServerContext* context, Requester req
 
 Task<api::Response> catalog::register_node(ServerContext* context, Requester requester,
                                            api::Request request, std::string) {
-  auto command = parse_register(request.body, *context->settings);
+  api::FieldWarnings warnings;
+  auto command = parse_register(request.body, *context->settings, warnings);
   if (!command.has_value()) return refuse_or_pass_on(context, std::move(request), command.error());
-  return commit_body(context, std::move(requester), std::move(request), std::move(*command));
+  return commit_body(context, std::move(requester), std::move(request), std::move(*command),
+                     std::move(warnings));
 }
 
 Task<api::Response> catalog::deregister_node(ServerContext* context, Requester requester,

@@ -55,6 +55,7 @@ struct ServerWide {
   std::mutex mutex;
   GatheredCoordinates coordinates;
   PickMemories picks;
+  std::string zone;  ///< Of this server's own agent.
 };
 
 struct ServerContext : AccessContext {

@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdlib>
+#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "api/http/target.h"
+#include "api/query/routing.h"
 #include "base/core/host_port.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/pick_choice.h"
@@ -25,6 +28,8 @@ struct PickRequest {
   api::Filter<api::ServiceEntry> expression;
   PickOptions options;
   bool as_text = false;
+  std::string port = {};  ///< The name of a port that the instance must have.
+  std::string zone = {};  ///< The zone to prefer.
 };
 
 Result<PickOptions> read_pick_options(const api::Request& request) {
@@ -53,6 +58,16 @@ Result<PickOptions> read_pick_options(const api::Request& request) {
   return options;
 }
 
+/// Replaces `?zone=_agent` in the request, which may be passed on to the leader. An agent without
+/// a state has replaced it with its own zone already.
+void resolve_own_zone(const ServerContext& context, const Requester& requester,
+                      api::Request& request) {
+  if (request.parameter("zone") != "_agent") return;
+  const bool is_own = near_agent(requester) == context.settings->node_name;
+  const std::lock_guard lock(context.wide->mutex);
+  api::set_parameter(request, "zone", is_own ? context.wide->zone : "");
+}
+
 Result<PickRequest> read_request(api::Request& request, const Requester& requester,
                                  std::string service) {
   PickRequest wanted{.service = std::move(service),
@@ -67,6 +82,8 @@ Result<PickRequest> read_request(api::Request& request, const Requester& request
     return refuse("Invalid value for ?format: must be json or text");
   }
   wanted.as_text = format == "text";
+  wanted.port = request.parameter("port").value_or("");
+  wanted.zone = request.parameter("zone").value_or("");
   return wanted;
 }
 
@@ -75,6 +92,7 @@ struct Healthy {
   std::vector<StoredEntry> entries;
   bool is_warned = false;
   std::uint64_t index = 0;
+  std::size_t registered_in_zone = 0;  ///< Wanted instances of any status.
 };
 
 Healthy find_healthy(const ReadRows& rows, const PickRequest& wanted) {
@@ -82,18 +100,43 @@ Healthy find_healthy(const ReadRows& rows, const PickRequest& wanted) {
   Healthy found;
   const auto take = [&](StoredEntry&& entry) {
     bool is_passing = true;
+    bool is_critical = false;
     for (const StoredRow<api::HealthCheck>& check : entry.checks) {
       const std::string_view status = check.text<&api::HealthCheck::status>();
-      if (status == "critical") return;
+      is_critical = is_critical || status == "critical";
       is_passing = is_passing && status == "passing";
     }
+    if (is_critical && wanted.zone.empty()) return;
     if (!wanted.expression.accepts_all() && !wanted.expression.accepts(entry.read())) return;
+    if (!wanted.port.empty() || !wanted.zone.empty()) {
+      const api::NodeService service = entry.service.read();
+      if (!wanted.port.empty() && !api::port_named(service, wanted.port)) return;
+      if (api::is_in_zone(service, wanted.zone)) ++found.registered_in_zone;
+    }
+    if (is_critical) return;
     (is_passing ? found.entries : warned).push_back(std::move(entry));
   };
   found.index = list_health(rows, wanted.service, wanted.filter, false, take);
   found.is_warned = found.entries.empty();
   if (found.is_warned) found.entries = std::move(warned);
   return found;
+}
+
+std::int64_t weight_of(const api::NodeService& service, const Healthy& healthy) {
+  return healthy.is_warned ? service.weights.warning : service.weights.passing;
+}
+
+/// Drops the instances of other zones, if this one has enough.
+void prefer_zone(std::string_view zone, Healthy& healthy) {
+  if (healthy.registered_in_zone == 0) return;
+  const auto usable = std::ranges::count_if(healthy.entries, [&](const StoredEntry& entry) {
+    const api::NodeService service = entry.service.read();
+    return api::is_in_zone(service, zone) && weight_of(service, healthy) > 0;
+  });
+  if (!api::zone_has_enough(static_cast<std::size_t>(usable), healthy.registered_in_zone)) return;
+  std::erase_if(healthy.entries, [&](const StoredEntry& entry) {
+    return !api::is_in_zone(entry.service.read(), zone);
+  });
 }
 
 std::string_view host_of(const StoredEntry& entry) { return entry.node.text<&api::Node::node>(); }
@@ -111,8 +154,7 @@ void keep_nearest(const ReadRows& rows, const Viewpoint& from, std::vector<Store
 std::vector<PickCandidate> candidates_of(const Healthy& healthy) {
   std::vector<PickCandidate> candidates;
   for (const StoredEntry& entry : healthy.entries) {
-    const api::Weights weights = entry.service.read().weights;
-    const std::int64_t weight = healthy.is_warned ? weights.warning : weights.passing;
+    const std::int64_t weight = weight_of(entry.service.read(), healthy);
     // NUL cannot be part of a name.
     std::string name(host_of(entry));
     name.append(1, '\0').append(entry.service.text<&api::NodeService::id>());
@@ -123,20 +165,23 @@ std::vector<PickCandidate> candidates_of(const Healthy& healthy) {
 }
 
 /// "10.0.0.7:80\n", or the path of a socket.
-std::string address_of(const api::ServiceEntry& entry) {
+std::string address_of(const api::ServiceEntry& entry, std::string_view port_name) {
   const api::NodeService& service = entry.service;
-  if (!service.socket_path.empty()) return service.socket_path + "\n";
-  return join_host_port(service.address.empty() ? entry.node.address : service.address,
-                        service.port) +
+  if (!service.socket_path.empty() && port_name.empty()) return service.socket_path + "\n";
+  return join_host_port(
+             service.address.empty() ? entry.node.address : service.address,
+             port_name.empty() ? service.port : api::port_named(service, port_name).value_or(0)) +
          "\n";
 }
 
 Evaluation pick_now(ServerContext& context, const ReadRows& rows, const PickRequest& wanted,
                     std::string_view list, std::string& body) {
   Healthy healthy = find_healthy(rows, wanted);
+  prefer_zone(wanted.zone, healthy);
   keep_nearest(rows, wanted.from, healthy.entries);
   if (healthy.entries.empty()) {
     body = "This service has no healthy instance";
+    if (!wanted.port.empty()) body += " with that port";
     return {.index = healthy.index, .found = false, .form = Form::missing_text};
   }
   const std::vector<PickCandidate> candidates = candidates_of(healthy);
@@ -146,7 +191,7 @@ Evaluation pick_now(ServerContext& context, const ReadRows& rows, const PickRequ
   lock.unlock();
   const StoredEntry& entry = healthy.entries[picked];
   if (wanted.as_text) {
-    body = address_of(entry.read());
+    body = address_of(entry.read(), wanted.port);
     return {.index = healthy.index, .form = Form::stored};
   }
   entry.write_json(body);
@@ -166,6 +211,7 @@ std::string list_of(api::Request request) {
 Task<api::Response> pick::instance(ServerContext* context, Requester requester,
                                    api::Request request, std::string name) {
   if (name.empty()) co_return api::error_response({ErrorCode::bad_request, "Missing service name"});
+  resolve_own_zone(*context, requester, request);
   auto wanted = read_request(request, requester, std::move(name));
   if (!wanted) co_return api::error_response(wanted.error());
   auto options = read_options(request, *context->settings);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "api/codec/writer.h"
+#include "api/rest/ignored_fields.h"
 #include "base/run/random.h"
 #include "daemon/http/bodies.h"
 #include "daemon/http/federation/failover.h"
@@ -222,6 +223,14 @@ api::Response explain_now(ServerContext& context, const Requester& requester,
   return make_response(result, std::move(body), barrier, query_style);
 }
 
+api::Response with_query_warnings(api::Response response, std::string_view body) {
+  api::FieldWarnings warnings;
+  if (const auto json = api::parse_json(body)) {
+    api::warn_of_query_fields(json->find("Service"), warnings);
+  }
+  return api::with_warnings(std::move(response), warnings);
+}
+
 }  // namespace
 
 Task<api::Response> query::create(ServerContext* context, Requester requester, api::Request request,
@@ -240,7 +249,7 @@ Task<api::Response> query::create(ServerContext* context, Requester requester, a
   // Under a request id it may be the query that an earlier attempt made.
   std::string body;
   api::JsonObject(body).add("ID", outcome->created).end();
-  co_return api::json_response(std::move(body));
+  co_return with_query_warnings(api::json_response(std::move(body)), request.body);
 }
 
 Task<api::Response> query::update(ServerContext* context, Requester requester, api::Request request,
@@ -253,7 +262,7 @@ Task<api::Response> query::update(ServerContext* context, Requester requester, a
   const auto outcome = co_await write(context, &requester, &request,
                                       {.op = QueryOp::update, .query = std::move(*query)});
   if (!outcome.has_value()) co_return api::error_response(outcome.error());
-  co_return api::empty_response();
+  co_return with_query_warnings(api::empty_response(), request.body);
 }
 
 Task<api::Response> query::remove(ServerContext* context, Requester requester, api::Request request,

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "api/codec/reader.h"
+#include "api/model/discovery/instance_rules.h"
 #include "daemon/http/check_body.h"
 
 namespace conclave::daemon {
@@ -16,14 +17,15 @@ namespace {
 
 struct RegisterBody {
   /// WriteRequest is how python-consul sends a token.
-  static constexpr std::array<std::string_view, 6> ignored = {
-      "Token", "WriteRequest", "CreateIndex", "ModifyIndex", "Locality", "PeerName"};
+  static constexpr std::array<std::string_view, 5> ignored = {
+      "Token", "WriteRequest", "CreateIndex", "ModifyIndex", "PeerName"};
   std::string datacenter;
   std::string id;
   std::string node;
   std::string address;
   api::StringMap tagged_addresses;
   api::StringMap node_meta;
+  std::optional<api::Locality> locality;
   bool skip_node_update = false;
   std::optional<api::NodeService> service;
   std::optional<CheckBody> check;
@@ -40,6 +42,7 @@ struct RegisterBody {
         field(0, "Address", &R::address),
         field(0, "TaggedAddresses", &R::tagged_addresses, Show::always, "tagged_addresses"),
         field(0, "NodeMeta", &R::node_meta, Show::always, "node_meta"),
+        field(0, "Locality", &R::locality),
         field(0, "SkipNodeUpdate", &R::skip_node_update, Show::always, "skip_node_update"),
         field(0, "Service", &R::service),
         field(0, "Check", &R::check),
@@ -65,18 +68,39 @@ struct DeregisterBody {
   }
 };
 
+void warn_of_registration(const api::JsonValue& body, api::FieldWarnings& warnings) {
+  api::warn_of_mesh_fields(&body, warnings);
+  api::warn_of_mesh_fields(body.find("Service"), warnings);
+  api::warn_of_check_fields(body.find("Check"), warnings);
+  const api::JsonValue* checks = body.find("Checks");
+  if (checks == nullptr || checks->if_array() == nullptr) return;
+  for (const api::JsonValue& check : *checks->if_array()) {
+    api::warn_of_check_fields(&check, warnings);
+  }
+}
+
 }  // namespace
 
-Result<Register> parse_register(std::string_view text, const ServerSettings& settings) {
-  CONCLAVE_TRY_ASSIGN(RegisterBody body, api::decode_body<RegisterBody>(text, api::request_rules));
+Result<Register> parse_register(std::string_view text, const ServerSettings& settings,
+                                api::FieldWarnings& warnings) {
+  RegisterBody body;
+  const auto json = api::parse_json(text);
+  const Result<void> read =
+      json ? api::read_json(*json, body, api::request_rules) : std::unexpected(json.error());
+  if (!read) return fail(read.error().code, "Request decode failed: " + read.error().message);
+  warn_of_registration(*json, warnings);
   CONCLAVE_TRY(api::check_datacenter(body.datacenter, settings.datacenter));
   Register command;
   command.skip_node_update = body.skip_node_update;
   // A service without a name and an id is how some clients write "none".
   if (body.service.has_value() && !(body.service->id.empty() && body.service->service.empty())) {
-    body.service->create_index = 0;
-    body.service->modify_index = 0;
-    command.service = std::move(body.service);
+    api::NodeService& service = command.service.emplace(std::move(*body.service));
+    CONCLAVE_TRY(api::check_ports(service.port, service.ports));
+    service.port = api::default_port(service.port, service.ports);
+    api::inherit_locality(service, body.locality);
+    service.create_index = service.modify_index = 0;
+  } else if (api::names_place(body.locality)) {
+    warnings.emplace_back(unused_locality);
   }
   if (body.check.has_value()) body.checks.push_back(std::move(*body.check));
   for (CheckBody& check : body.checks) {

@@ -145,9 +145,10 @@ Task<api::Response> txn::run(ServerContext* context, Requester requester, api::R
   }
   auto command = make_command(request, std::move(parsed->txn));
   if (!command.has_value()) co_return api::error_response(command.error());
-  auto outcome = co_await commit(context, &requester, std::move(*command));
+  auto outcome =
+      co_await commit_to_catalog(context, &requester, std::move(*command), &parsed->warnings);
   if (!outcome.has_value()) co_return api::error_response(outcome.error());
-  co_return txn_response(*outcome, "");
+  co_return api::with_warnings(txn_response(*outcome, ""), parsed->warnings);
 }
 
 }  // namespace conclave::daemon

@@ -10,7 +10,9 @@
 #include <utility>
 
 #include "api/codec/reader.h"
+#include "api/model/discovery/instance_rules.h"
 #include "api/rest/names.h"
+#include "base/core/text.h"
 #include "daemon/http/check_body.h"
 #include "daemon/request/size_limits.h"
 
@@ -35,6 +37,7 @@ struct KvOpBody {
   }
 };
 
+/// A node's row has no locality: pass_on_locality() reads it.
 struct NodeBody : api::Node {
   static constexpr std::array<std::string_view, 2> ignored = {"Locality", "PeerName"};
 };
@@ -157,7 +160,14 @@ std::expected<CatalogOp, std::string> to_op(ServiceOpBody body) {
   if (!op.has_value()) return op;
   op->service_node = std::move(body.node);
   op->service = std::move(body.service);
-  op->service->create_index = 0;
+  api::NodeService& service = *op->service;
+  if (auto valid = api::check_ports(service.port, service.ports); !valid && op->adds_to_state()) {
+    return std::unexpected(std::move(valid.error().message));
+  }
+  service.port = api::default_port(service.port, service.ports);
+  service.create_index = 0;
+  // The other verbs only name the instance, and need no higher feature level.
+  if (!op->adds_to_state()) api::drop_discovery_fields(service);
   return op;
 }
 
@@ -167,6 +177,7 @@ std::expected<CatalogOp, std::string> to_op(CheckOpBody body) {
   const std::uint64_t index = body.check.modify_index;
   op->check = to_check(std::move(body.check));
   op->check->modify_index = index;
+  if (!op->adds_to_state()) api::drop_discovery_fields(*op->check);
   return op;
 }
 
@@ -175,6 +186,44 @@ std::expected<CatalogOp, std::string> to_catalog_op(OpBody body, const std::stri
   if (body.service) return to_op(std::move(*body.service));
   if (body.check) return to_op(std::move(*body.check));
   return std::unexpected("no operation specified");
+}
+
+/// The object of an operation, such as `Service.Service`; nullptr if it is of another kind.
+const api::JsonValue* object_of(const api::JsonValue& op, std::string_view kind) {
+  const api::JsonValue* body = op.find(kind);
+  return body == nullptr ? nullptr : body->find(kind);
+}
+
+/// Lets the services that the transaction writes on a node inherit the node's `Locality`.
+Result<void> pass_on_locality(const api::JsonValue& node, const std::string& name,
+                              ParsedTxn& parsed) {
+  const api::JsonValue* given = node.find("Locality");
+  if (given == nullptr) return {};
+  std::optional<api::Locality> locality;
+  CONCLAVE_TRY(api::read_json(*given, locality, api::request_rules, {"Node.Locality"}));
+  bool has_heir = false;
+  for (CatalogOp& op : parsed.txn.catalog_ops) {
+    if (!op.service || !op.adds_to_state() || !equal_ignoring_case(op.service_node, name)) continue;
+    api::inherit_locality(*op.service, locality);
+    has_heir = true;
+  }
+  if (api::names_place(locality) && !has_heir) {
+    api::add_warning(parsed.warnings, std::string(unused_locality));
+  }
+  return {};
+}
+
+/// Handles the fields of writes to the catalog that no row stores.
+Result<void> read_unstored_fields(const api::JsonValue::Array& ops, ParsedTxn& parsed) {
+  for (const CatalogOp& op : parsed.txn.catalog_ops) {
+    if (!op.adds_to_state()) continue;
+    const api::JsonValue* node = object_of(ops[op.at], "Node");
+    api::warn_of_mesh_fields(node, parsed.warnings);
+    api::warn_of_mesh_fields(object_of(ops[op.at], "Service"), parsed.warnings);
+    api::warn_of_check_fields(object_of(ops[op.at], "Check"), parsed.warnings);
+    if (op.node && node != nullptr) CONCLAVE_TRY(pass_on_locality(*node, op.node->node, parsed));
+  }
+  return {};
 }
 
 template <class Op>
@@ -220,6 +269,8 @@ Result<ParsedTxn> parse_txn(std::string_view text, const ServerSettings& setting
     CONCLAVE_TRY(check_value_size(settings, body.kv->key, body.kv->value.data.size()));
     add(parsed, parsed.txn.ops, to_op(std::move(*body.kv)), place);
   }
+  if (ops != nullptr) read = read_unstored_fields(*ops, parsed);
+  if (!read) return fail(ErrorCode::bad_request, "Failed to parse body: " + read.error().message);
   return parsed;
 }
 

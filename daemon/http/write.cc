@@ -6,12 +6,14 @@
 #include <utility>
 #include <variant>
 
+#include "api/model/discovery/instance_rules.h"
 #include "api/rest/names.h"
 #include "api/rest/respond.h"
 #include "api/rpc/forwarded.h"
 #include "base/core/assert.h"
 #include "base/core/text.h"
 #include "daemon/http/parameters.h"
+#include "daemon/request/cluster_state.h"
 #include "daemon/state/kv.h"
 
 namespace conclave::daemon {
@@ -44,7 +46,39 @@ Result<void> take_fence(const api::Request& request, Command& command) {
   return {};
 }
 
+Command without_later_check_fields(Command command) {
+  if (auto* registration = std::get_if<Boxed<Register>>(&command.body)) {
+    for (api::HealthCheck& check : (**registration).checks) api::drop_discovery_fields(check);
+  } else if (auto* txn = std::get_if<Txn>(&command.body)) {
+    for (CatalogOp& op : txn->catalog_ops) {
+      if (op.check) api::drop_discovery_fields(*op.check);
+    }
+  }
+  return command;
+}
+
+Task<Result<Outcome>> commit_at_either_level(ServerContext* context, const Requester* requester,
+                                             Command command, api::FieldWarnings* warnings) {
+  Command older = without_later_check_fields(command);
+  auto outcome = co_await commit(context, requester, std::move(command));
+  const bool is_too_new = !outcome && outcome.error().reason == Reason::feature_level_too_low;
+  if (!is_too_new || older.feature_level() >= discovery_level) co_return outcome;
+  warnings->emplace_back(
+      "TTL, H2PING, SessionName, DisableRedirects and the UseTLS fields of a Definition were not "
+      "stored: a server runs an older version");
+  co_return co_await commit(context, requester, std::move(older));
+}
+
 }  // namespace
+
+Task<Result<Outcome>> commit_to_catalog(ServerContext* context, const Requester* requester,
+                                        Command command, api::FieldWarnings* warnings) {
+  if (command.feature_level() < discovery_level ||
+      current_feature_level(*context) >= discovery_level) {
+    return commit(context, requester, std::move(command));
+  }
+  return commit_at_either_level(context, requester, std::move(command), warnings);
+}
 
 Result<Command> make_command(const api::Request& request, CommandBody body) {
   Command command{.body = std::move(body), .request_id = {}};

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "api/http/message.h"
+#include "api/rest/ignored_fields.h"
 #include "base/core/result.h"
 #include "base/run/loop.h"
 #include "daemon/command/command.h"
@@ -26,6 +27,12 @@ Result<Command> make_command(const api::Request& request, CommandBody body);
 
 /// The id under which an agent may repeat the request (api/rpc/forwarded.h); "" = none.
 std::string ticket_of(const api::Request& request);
+
+/// commit() for a Register or a Txn. Release 0.3.0 accepts fields of a check's definition that it
+/// does not store. So if only those need a feature level that the cluster cannot reach, the command
+/// is committed without them, and `warnings` says so.
+Task<Result<Outcome>> commit_to_catalog(ServerContext* context, const Requester* requester,
+                                        Command command, api::FieldWarnings* warnings);
 
 /// commit(), answered as the JSON `true` or `false`.
 Task<api::Response> commit_and_answer(ServerContext* context, Requester requester, Command command);

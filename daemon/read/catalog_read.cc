@@ -51,6 +51,7 @@ api::ServiceNode flatten(const api::Node& node, const api::NodeService& service)
           .service_weights = service.weights,
           .service_meta = service.meta,
           .service_port = service.port,
+          .service_ports = service.ports,
           .service_socket_path = service.socket_path,
           .service_enable_tag_override = service.enable_tag_override,
           .service_locality = service.locality,

@@ -96,6 +96,9 @@ void translate(api::NodeService& service) {
     if (wan == service.tagged_addresses.end()) continue;
     if (!wan->second.address.empty()) service.address = wan->second.address;
     if (wan->second.port != 0) service.port = wan->second.port;
+    for (api::ServicePort& named : service.ports) {
+      if (named.is_default) named.port = service.port;
+    }
     return;
   }
 }

@@ -13,6 +13,8 @@
 #include "agent/rules/status.h"
 #include "api/codec/reader.h"
 #include "api/formats/hcl/shape.h"
+#include "api/model/discovery/instance_rules.h"
+#include "api/rest/ignored_fields.h"
 #include "base/core/printable.h"
 #include "base/core/similar.h"
 #include "base/core/text.h"
@@ -23,7 +25,7 @@ namespace {
 
 using api::JsonValue;
 
-/// Keys of the service mesh and of Consul Enterprise, which are ignored.
+/// Keys that any definition may have. Only a service's `ports` have an effect.
 constexpr std::array<std::string_view, 5> moot_keys = {"connect", "proxy", "namespace", "partition",
                                                        "ports"};
 
@@ -168,7 +170,51 @@ Result<void> judge_check(const Definition& definition, api::CheckDefinition chec
                           place, check.service_id));
 }
 
+/// Like place_of(), for a service that has not been decoded.
+std::string place_of_service(const Definition& service) {
+  const JsonValue* name = service.object.find("name");
+  const std::string* text = name == nullptr ? nullptr : name->if_string();
+  return place_of(service, text == nullptr ? "" : trim_spaces(*text));
+}
+
+/// The members of a service that check_ports() needs.
+struct GivenPorts {
+  std::int64_t port = 0;
+  std::vector<api::ServicePort> ports;
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(0, "Port", &GivenPorts::port),
+                           api::field(0, "Ports", &GivenPorts::ports)};
+  }
+};
+
+Result<void> look_at_ports(const Definition& given) {
+  const Definition service = fitted<GivenPorts>(given);
+  CONCLAVE_TRY(for_each_object(service.object.find("ports"), [&](const JsonValue& port) {
+    return check_keys<api::ServicePort>(port, service.source, "service.ports");
+  }));
+  CONCLAVE_TRY_ASSIGN(const auto read, decode<GivenPorts>(service));
+  const Result<void> valid = api::check_ports(read.port, read.ports);
+  return valid ? valid : fail(place_of_service(service), valid.error());
+}
+
 }  // namespace
+
+Definition without_invalid_ports(Definition service, std::vector<std::string>& warnings) {
+  if (service.object.find("ports") == nullptr) return service;
+  if (const Result<void> valid = look_at_ports(service); !valid) {
+    warnings.push_back(valid.error().message + ", so the service has no named ports");
+    std::erase_if(*service.object.if_object(), [](const JsonValue::Member& member) {
+      return equal_ignoring_case(member.first, "ports");
+    });
+  }
+  return service;
+}
+
+void warn_of_ignored_keys(const Definition& service, std::vector<std::string>& warnings) {
+  api::FieldWarnings found;
+  api::warn_of_mesh_fields(&service.object, found);
+  for (const std::string& one : found) warnings.push_back(place_of_service(service) + ": " + one);
+}
 
 bool is_service_key(std::string_view key) { return is_known<api::ServiceDefinition>(key); }
 
@@ -184,6 +230,7 @@ Result<api::ServiceDefinition> read_service(const Definition& given) {
     CONCLAVE_TRY(
         check_keys<api::WeightsDefinition>(*weights, definition.source, "service.weights"));
   }
+  CONCLAVE_TRY(look_at_ports(definition));
   CONCLAVE_TRY_ASSIGN(api::ServiceDefinition service, decode<api::ServiceDefinition>(definition));
   trim({&service.name, &service.id, &service.address});
   for (std::string& tag : service.tags) trim({&tag});
@@ -206,7 +253,9 @@ Result<Definitions> read_definitions(const Settings& settings, agent::ScriptPoli
   Definitions read;
   for (const Definition& definition : settings.definitions()) {
     if (definition.kind != "service") continue;
-    CONCLAVE_TRY_ASSIGN(auto service, read_service(definition));
+    CONCLAVE_TRY_ASSIGN(auto service,
+                        read_service(without_invalid_ports(definition, read.warnings)));
+    warn_of_ignored_keys(definition, read.warnings);
     const std::string place = place_of(definition, service.name);
     if (service.check) drop_unknown_status(place, *service.check, read.warnings);
     for (auto& check : service.checks) drop_unknown_status(place, check, read.warnings);

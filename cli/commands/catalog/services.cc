@@ -1,9 +1,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "api/codec/writer.h"
 #include "api/formats/hcl/document.h"
 #include "api/model/agent_service.h"
+#include "api/model/discovery/instance_rules.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "cli/agent/config/definitions.h"
@@ -18,8 +21,11 @@ using api::ServiceDefinition;
 
 using ServiceDefinitions = std::vector<ServiceDefinition>;
 
+enum class ReadFor : std::uint8_t { registration, removal };
+
 /// Reads files as the agent reads its configuration, and ignores everything except services.
-Result<ServiceDefinitions> read_files(const std::vector<std::string>& names, Terminal& terminal) {
+Result<ServiceDefinitions> read_files(const std::vector<std::string>& names, Terminal& terminal,
+                                      ReadFor use) {
   Settings settings;
   for (const std::string& name : names) {
     if (name != "-") {
@@ -29,12 +35,16 @@ Result<ServiceDefinitions> read_files(const std::vector<std::string>& names, Ter
     CONCLAVE_TRY_ASSIGN(const std::string text, read_file_or_input(name, terminal));
     CONCLAVE_TRY(read_config_text(text, api::hcl::Format::hcl, "standard input", settings));
   }
-  for (const std::string& warning : settings.warnings()) {
-    terminal.err << "Warning: " << warning << "\n";
+  std::vector<std::string> warnings = settings.warnings();
+  std::vector<Definition> definitions;
+  for (const Definition& given : settings.definitions()) {
+    if (given.kind != "service") continue;
+    if (use == ReadFor::registration) warn_of_ignored_keys(given, warnings);
+    definitions.push_back(use == ReadFor::removal ? without_invalid_ports(given, warnings) : given);
   }
+  for (const std::string& warning : warnings) terminal.err << "Warning: " << warning << "\n";
   ServiceDefinitions services;
-  for (const Definition& definition : settings.definitions()) {
-    if (definition.kind != "service") continue;
+  for (const Definition& definition : definitions) {
     CONCLAVE_TRY_ASSIGN(const ServiceDefinition service, read_service(definition));
     if (service.name.empty() && service.id.empty()) {
       return fail(ErrorCode::bad_request,
@@ -84,6 +94,20 @@ Result<api::ServiceAddress> split_address(const std::string& text, std::int64_t 
   return api::ServiceAddress{.address = host, .port = port};
 }
 
+/// The default is the named port with the number of -port, or else the first.
+Result<void> add_named_ports(const ParsedFlags& flags, ServiceDefinition& service) {
+  for (const std::string& text : flags.all("named-port")) {
+    CONCLAVE_TRY_ASSIGN(const auto pair, split_pair("named-port", text));
+    CONCLAVE_TRY_ASSIGN(const std::int64_t port, parse_port(pair.second));
+    service.ports.push_back({.name = pair.first, .port = port});
+  }
+  if (service.ports.empty()) return {};
+  const auto same = std::ranges::find(service.ports, service.port, &api::ServicePort::port);
+  (same == service.ports.end() ? service.ports.front() : *same).is_default = true;
+  service.port = api::default_port(service.port, service.ports);
+  return api::check_ports(service.port, service.ports);
+}
+
 Result<ServiceDefinition> service_of_flags(const ParsedFlags& flags) {
   ServiceDefinition service;
   service.kind = flags.text("kind");
@@ -93,6 +117,7 @@ Result<ServiceDefinition> service_of_flags(const ParsedFlags& flags) {
   service.socket_path = flags.text("socket");
   service.tags = flags.all("tag");
   CONCLAVE_TRY_ASSIGN(service.port, parse_port(flags.value("port").value_or("0")));
+  CONCLAVE_TRY(add_named_ports(flags, service));
   for (const std::string& text : flags.all("meta")) {
     CONCLAVE_TRY_ASSIGN(auto pair, split_pair("meta", text));
     service.meta.insert_or_assign(std::move(pair.first), std::move(pair.second));
@@ -111,7 +136,10 @@ void fill_in(const ServiceDefinition& flags, ServiceDefinition& service) {
                       &ServiceDefinition::address, &ServiceDefinition::socket_path}) {
     if ((service.*member).empty()) service.*member = flags.*member;
   }
-  if (service.port == 0) service.port = flags.port;
+  if (service.port == 0 && service.ports.empty()) service.port = flags.port;
+  if (service.ports.empty()) service.ports = flags.ports;
+  // An agent of release 0.3.0 ignores Ports.
+  service.port = api::default_port(service.port, service.ports);
   service.tags.insert(service.tags.end(), flags.tags.begin(), flags.tags.end());
   for (const auto& [name, value] : flags.meta) service.meta.insert_or_assign(name, value);
   for (const auto& [name, address] : flags.tagged_addresses) {
@@ -131,7 +159,7 @@ Result<int> run_services_register(const Invocation& call) {
   const auto given = service_of_flags(call.flags);
   if (!given) return fail("Error", given.error());
   auto services = by_flags ? Result<ServiceDefinitions>(ServiceDefinitions{*given})
-                           : read_files(files, call.terminal);
+                           : read_files(files, call.terminal, ReadFor::registration);
   if (!services) return fail("Error", services.error());
   for (ServiceDefinition& service : *services) {
     if (!by_flags) fill_in(*given, service);
@@ -162,6 +190,8 @@ const DeclaredCommand services_register_command({
               {"id", false, "service ID, unique on the agent [the service name]"},
               {"address", false, "service address [the node's address]"},
               {"port", false, "its port [0]"},
+              {"named-port", false,
+               "a named port, as name=port; repeatable. -port selects the default [the first]"},
               {"socket", false, "UNIX socket path of the service, instead of address and port"},
               {"tag", false, "a tag; repeatable"},
               {"meta", false, "metadata as key=value; repeatable"},
@@ -180,7 +210,7 @@ Result<int> run_services_deregister(const Invocation& call) {
   if (!files.empty() && !id.empty()) {
     return refuse("Service deregistration requires arguments or -id, not both.");
   }
-  auto services = read_files(files, call.terminal);
+  auto services = read_files(files, call.terminal, ReadFor::removal);
   if (!services) return fail("Error", services.error());
   std::vector<std::string> ids;
   if (!id.empty()) ids.push_back(id);

@@ -103,11 +103,13 @@ Task<api::Response> federation::feed_mirror(ServerContext* context, Requester re
                                             api::Request request, std::string) {
   const auto after = parse_uint(request.parameter("after").value_or("0"));
   if (!after) return refused(ErrorCode::bad_request, after.error().message);
-  FeedRequest feed{.prefixes = {},
-                   .services = {},
-                   .after = *after,
-                   .is_probe = request.has_parameter("probe"),
-                   .source = context->federation->view()->source};
+  FeedRequest feed{
+      .prefixes = {},
+      .services = {},
+      .after = *after,
+      .is_probe = request.has_parameter("probe"),
+      .source = context->federation->view()->source,
+      .feature_level = parse_uint(request.parameter("level").value_or("0")).value_or(0)};
   for (const auto& [name, value] : request.query) {
     if (name == "prefix") feed.prefixes.push_back(value);
     if (name == "service") feed.services.push_back(to_lower_ascii(value));

@@ -188,10 +188,10 @@ TEST_F(Asking, asks_once_and_hears_of_changes) {
   ASSERT_TRUE(is_parked(1));
   fake.set("/v1/internal/dns/service/web", crowd(1));
   EXPECT_TRUE(run_until([this] { return count("web") == 1; }));
-  EXPECT_EQ(fake.asked,
-            std::vector<std::string>{"/v1/internal/dns/service/web?max_stale=87600h0m0s"});
+  EXPECT_EQ(fake.asked, std::vector<std::string>{
+                            "/v1/internal/dns/service/web?max_stale=87600h0m0s&extended=true"});
   EXPECT_EQ(fake.parked.front(),
-            "/v1/internal/dns/service/web?max_stale=87600h0m0s&index=11&wait=5m0s");
+            "/v1/internal/dns/service/web?max_stale=87600h0m0s&extended=true&index=11&wait=5m0s");
 }
 
 TEST_F(Asking, what_does_not_exist_and_owners_cost_no_query) {
@@ -226,7 +226,7 @@ TEST_F(Asking, queries_go_with_their_views) {
   EXPECT_EQ(count("d"), 1);
   run_for(20ms);
   EXPECT_EQ(fake.waiting_anywhere(), 0);
-  EXPECT_EQ(fake.asked.back(), "/v1/internal/dns/service/d");
+  EXPECT_EQ(fake.asked.back(), "/v1/internal/dns/service/d?extended=true");
 }
 
 TEST_F(Asking, queries_follow_the_link_to_another_server) {

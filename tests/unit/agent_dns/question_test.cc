@@ -97,7 +97,7 @@ TEST(Questions, are_read_by_their_labels) {
     EXPECT_EQ(asked.kind, row.kind) << row.name;
     if (asked.kind != row.kind) continue;
     EXPECT_EQ(asked.name, row.asked) << row.name;
-    EXPECT_EQ(asked.tag, row.tag) << row.name;
+    EXPECT_EQ(asked.selection.tag, row.tag) << row.name;
   }
 }
 
@@ -134,7 +134,7 @@ TEST(Questions, of_a_datacenter_that_is_named_pick) {
   const Asked all = read_question(question("web.service.pick.consul.", Type::a), zone);
   EXPECT_EQ(all.kind, Kind::service);
   EXPECT_EQ(all.name, "web");
-  EXPECT_FALSE(all.picks);
+  EXPECT_FALSE(all.selection.picks);
   EXPECT_EQ(read_question(question("_web._tcp.pick.consul.", Type::srv), zone).name, "web");
 }
 

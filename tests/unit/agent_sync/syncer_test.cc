@@ -405,5 +405,28 @@ TEST_F(Sync, node_names_are_escaped_in_paths) {
   EXPECT_EQ(fake.calls.front(), "GET /v1/catalog/node-services/a b/c");
 }
 
+TEST_F(Sync, servers_without_named_ports_get_the_default_port_until_they_are_upgraded) {
+  const std::pair<int, std::string> refusals[] = {
+      {400, R"(Request decode failed: json: unknown field "Ports")"},
+      {500, "write refused: not every server is known to run a version that supports this"}};
+  std::int64_t port = 80;
+  for (const auto& refusal : refusals) {
+    fake.during_call = [&] {
+      fake.refusals.clear();
+      if (fake.bodies.back().contains("Ports")) fake.refusals["/v1/catalog/register"] = refusal;
+    };
+    api::ServiceDefinition web = service_definition("web", {ttl_definition()});
+    web.ports = {{"metrics", 90}, {"http", ++port, true}};
+    ASSERT_TRUE(local.register_service(web, Origin::api).has_value());
+    push();
+    EXPECT_EQ(fake.rows.services.at("web").port, port);
+    EXPECT_TRUE(fake.rows.services.at("web").ports.empty());
+    EXPECT_TRUE(all_in_sync());
+    fake.during_call = nullptr;
+    EXPECT_TRUE(full());
+    EXPECT_EQ(fake.rows.services.at("web").ports, web.ports);
+  }
+}
+
 }  // namespace
 }  // namespace conclave::agent

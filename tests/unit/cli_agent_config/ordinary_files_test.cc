@@ -216,5 +216,37 @@ TEST_F(OrdinaryFiles, a_pipe_in_a_directory_is_refused_and_not_waited_for) {
       << config.error().message;
 }
 
+TEST_F(OrdinaryFiles, invalid_ports_of_a_service_only_give_a_warning) {
+  for (const std::string ports :
+       {"7", R"("http")", "[80]", R"({"http":80})", R"([{"name":"a","port":80}])",
+        R"([{"name":"a","port":81,"default":true}])", R"([{"name":"a","port":"x"}])"}) {
+    const auto config = load_text(R"({"service":{"name":"w","port":80,"ports":)" + ports + "}}");
+    ASSERT_TRUE(config) << ports << ": " << config.error().message;
+    EXPECT_EQ(config->services.at(0).port, 80);
+    EXPECT_TRUE(config->services.at(0).ports.empty());
+    ASSERT_EQ(config->warnings.size(), 1u) << ports;
+    EXPECT_TRUE(config->warnings[0].ends_with("so the service has no named ports"));
+  }
+}
+
+TEST_F(OrdinaryFiles, a_key_that_would_change_where_traffic_goes_gives_a_warning) {
+  const std::pair<const char*, const char*> rows[] = {
+      {R"("service":{"name":"w","connect":{"sidecar_service":{}}})", "Connect has no effect"},
+      {R"("service":{"name":"w","proxy":{"local_service_port":1}})", "Proxy has no effect"},
+      {R"("service":{"name":"w","namespace":"a"})", "Namespace has no effect"},
+      {R"("service":{"name":"w","partition":"a"})", "Partition has no effect"},
+      {R"("advertise_addr_ipv6":"fd00::1")", "advertise_addr_ipv6 has no effect"},
+      {R"("dns_config":{"prefer_zone":true})", "locality.zone is not set"}};
+  for (const auto& [members, warning] : rows) {
+    const auto config = load_text(std::string("{") + members + "}");
+    ASSERT_TRUE(config) << members;
+    ASSERT_EQ(config->warnings.size(), 1u) << members;
+    EXPECT_TRUE(config->warnings[0].contains(warning)) << config->warnings[0];
+  }
+  const auto plain = load_text(
+      R"({"locality":{"zone":"a"},"service":{"name":"w","namespace":"default","connect":{}}})");
+  EXPECT_EQ(plain.value().warnings, std::vector<std::string>{});
+}
+
 }  // namespace
 }  // namespace conclave::cli

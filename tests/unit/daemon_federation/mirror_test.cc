@@ -30,7 +30,7 @@ class Mirrors : public TwoStates {
   api::Mirror mirror() { return find_mirror(rows, "dc1").value(); }
   std::string feed() {
     ListOutput output;
-    const FeedRequest request{mirror().prefixes, {"web"}, mirror().position, false, "s"};
+    const FeedRequest request{mirror().prefixes, {"web"}, mirror().position, false, "s", level};
     form = write_feed(PermittedRows(source), request, output).form;
     return output.text();
   }
@@ -48,6 +48,7 @@ class Mirrors : public TwoStates {
   }
 
   Form form = Form::binary;
+  std::uint64_t level = 0;  ///< What the mirror says of its cluster.
 };
 
 TEST_F(Mirrors, are_always_in_a_past_state_of_the_source) {
@@ -138,6 +139,29 @@ TEST_F(Mirrors, keep_services_apart_from_the_catalog) {
   at_source([&] { run(Deregister{.node = "n"}); });
   follow();
   EXPECT_EQ(instances(), 0);
+}
+
+TEST_F(Mirrors, get_named_ports_only_if_their_cluster_can_store_them) {
+  const Register web{
+      .node = {.node = "n", .address = "10.0.0.1"},
+      .service =
+          api::NodeService{
+              .id = "web", .service = "web", .port = 80, .ports = {{"http", 80, true}}},
+      .checks = {{.node = "n", .check_id = "c", .name = "c", .definition = {.ttl = "5s"}}}};
+  EXPECT_EQ(feature_level_of(CommandBody(web)), discovery_level);
+  EXPECT_EQ(feature_level_of(CommandBody(Register{.checks = web.checks})), discovery_level);
+  EXPECT_EQ(feature_level_of(CommandBody(Txn{.catalog_ops = {{.service = web.service}}})),
+            discovery_level);
+  ASSERT_TRUE(add({"service:web"}));
+  at_source([&] { run(web); });
+  for (const std::uint64_t of_mirror : {release_0_3_level, discovery_level}) {
+    level = of_mirror;
+    const auto plan = plan_mirror_step(rows, mirror(), read_feed(feed()).value().at(0), Nanos(1));
+    const api::NodeService& copy = plan.at(0).instances.at(0).service;
+    EXPECT_EQ(copy.port, 80);
+    EXPECT_EQ(copy.ports.empty(), of_mirror < discovery_level);
+    EXPECT_EQ(feature_level_of(CommandBody(plan.at(0))), of_mirror);
+  }
 }
 
 }  // namespace

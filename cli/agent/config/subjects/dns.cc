@@ -36,6 +36,9 @@ constexpr KeyRule dns_keys[] = {
     {"dns_config.node_ttl", duration, "TTL of node records", Default{"0s"}, reloads},
     {"dns_config.only_passing", CONCLAVE_FIELD(dns.only_passing),
      "omit instances whose checks are in the warning state", reloads},
+    {"dns_config.prefer_zone", boolean,
+     "Conclave only: answer with the instances in locality.zone while half of them are healthy",
+     Default{"false"}, reloads, compared_if_set},
     {"dns_config.recursor_strategy", text,
      "order in which recursors are tried: sequential or random", Default{"sequential"}, reloads},
     {"dns_config.recursor_timeout", CONCLAVE_FIELD(dns.recursor_timeout),
@@ -140,6 +143,12 @@ Result<void> read_recursors(const Settings& settings, dns::DnsOptions& options) 
 
 Result<void> settle_dns(Settings& settings, AgentConfig& config) {
   config.dns.datacenter = config.datacenter;
+  if (settings.boolean("dns_config.prefer_zone").value_or(false)) {
+    config.dns.preferred_zone = to_lower_ascii(config.local.locality.zone);
+    if (config.dns.preferred_zone.empty()) {
+      settings.ignore("dns_config.prefer_zone", "locality.zone is not set");
+    }
+  }
   CONCLAVE_TRY(read_ttls(settings, config.dns));
   CONCLAVE_TRY(check_domains(settings, config.dns));
   return read_recursors(settings, config.dns);

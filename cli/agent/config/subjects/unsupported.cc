@@ -123,8 +123,6 @@ constexpr KeyRule unsupported_keys[] = {
     {"limits.rpc_max_burst", any, "burst limit for an agent's RPC requests",
      Ignored{other_rate_limit}},
     {"limits.rpc_rate", any, "rate limit for an agent's RPC requests", Ignored{other_rate_limit}},
-    {"locality.region", text, "region of this agent", Ignored{no_mesh}},
-    {"locality.zone", text, "zone of this agent", Ignored{no_mesh}},
     {"partition", text, "admin partition of this agent", Ignored{enterprise}},
     {"peering.enabled", boolean, "allow peering between clusters", Ignored{no_mesh}},
     {"peering.test_allow_peer_registrations", boolean, "for tests", Ignored{no_mesh}},

@@ -6,9 +6,12 @@
 #include <set>
 #include <utility>
 
+#include "api/codec/reader.h"
 #include "api/codec/writer.h"
 #include "api/model/agent_member.h"
+#include "api/model/discovery/instance_rules.h"
 #include "api/model/member.h"
+#include "base/core/duration.h"
 
 namespace conclave::cli {
 namespace {
@@ -33,6 +36,23 @@ api::PreparedQuery comparable(api::PreparedQuery query) {
   query.id.clear();
   query.token.clear();
   return query;
+}
+
+/// Consul writes a definition's TTL in nanoseconds, and its other durations as text.
+Result<api::HealthCheck> read_listed_check(api::JsonValue json) {
+  const auto member = [](api::JsonValue* object, std::string_view name) -> api::JsonValue* {
+    if (object == nullptr || object->if_object() == nullptr) return nullptr;
+    auto& members = *object->if_object();
+    const auto found = std::ranges::find(members, name, &api::JsonValue::Member::first);
+    return found == members.end() ? nullptr : &found->second;
+  };
+  api::JsonValue* ttl = member(member(&json, "Definition"), "TTL");
+  if (std::int64_t count = 0; ttl != nullptr && ttl->to_i64(count)) {
+    *ttl = api::JsonValue(count == 0 ? std::string() : format_duration(Nanos(count)));
+  }
+  api::HealthCheck check;
+  CONCLAVE_TRY(api::read_json(json, check));
+  return check;
 }
 
 /// A body for /v1/catalog/register.
@@ -70,8 +90,8 @@ std::vector<api::HealthCheck> checks_of(const ExternalNode& node, std::string_vi
 
 Result<CatalogImport::Catalog> CatalogImport::read_catalog(Side side) const {
   CONCLAVE_TRY_ASSIGN(auto nodes, ends_.get<std::vector<api::Node>>(side, "/v1/catalog/nodes"));
-  CONCLAVE_TRY_ASSIGN(auto checks,
-                      ends_.get<std::vector<api::HealthCheck>>(side, "/v1/health/state/any"));
+  CONCLAVE_TRY_ASSIGN(const auto listed,
+                      ends_.get<std::vector<api::JsonValue>>(side, "/v1/health/state/any"));
   Catalog catalog;
   for (api::Node& node : nodes) {
     forget_indexes(node);
@@ -79,7 +99,8 @@ Result<CatalogImport::Catalog> CatalogImport::read_catalog(Side side) const {
     std::string name = node.node;
     catalog.external[std::move(name)].node = std::move(node);
   }
-  for (api::HealthCheck& check : checks) {
+  for (const api::JsonValue& json : listed) {
+    CONCLAVE_TRY_ASSIGN(api::HealthCheck check, read_listed_check(json));
     const auto node = catalog.external.find(check.node);
     if (node == catalog.external.end()) continue;
     if (check.check_id == "serfHealth") {  // Only nodes with an agent have this check.
@@ -94,7 +115,11 @@ Result<CatalogImport::Catalog> CatalogImport::read_catalog(Side side) const {
   for (auto& [name, node] : catalog.external) {
     CONCLAVE_TRY_ASSIGN(auto answer,
                         ends_.get<NodeAnswer>(side, "/v1/catalog/node/" + escape_path(name)));
-    for (auto& [id, service] : answer.services) forget_indexes(service);
+    for (auto& [id, service] : answer.services) {
+      forget_indexes(service);
+      // Consul may show named ports with Port 0.
+      service.port = api::default_port(service.port, service.ports);
+    }
     node.services = std::move(answer.services);
   }
   return catalog;
