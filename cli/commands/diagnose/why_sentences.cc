@@ -8,12 +8,12 @@
 #include <string_view>
 #include <utility>
 
-#include "base/core/host_port.h"
 #include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/core/utc.h"
 #include "cli/commands/client_flags.h"
+#include "cli/commands/diagnose/why_traffic.h"
 
 namespace conclave::cli {
 namespace {
@@ -117,7 +117,8 @@ std::string explain_check(const api::HealthCheck& check, const std::string& whos
         is_for_service ? " -service=" + shell_word(check.service_id) : std::string();
     return fmt::format(
         "{} is in maintenance mode{}: \"{}\". To end it, run `conclave maint -disable{}` on {}.",
-        whose, when, printable(check.notes), command, printable(check.node));
+        whose, when, printable(check.notes), command,
+        check.node == "agentless" ? "any server" : printable(check.node));
   }
   const std::string& name = check.name.empty() ? check.check_id : check.name;
   return fmt::format("{} is failing: check \"{}\" is {}{}, {}.", whose, printable(name),
@@ -158,13 +159,6 @@ class Checks {
   std::vector<std::string> others_;
 };
 
-std::string place_of(const api::ServiceEntry& instance) {
-  const std::string& own = instance.service.address;
-  return fmt::format(
-      "{} on {} ({})", printable(instance.service.id), printable(instance.node.node),
-      printable(join_host_port(own.empty() ? instance.node.address : own, instance.service.port)));
-}
-
 }  // namespace
 
 std::string why_service(const std::vector<api::ServiceEntry>& instances,
@@ -179,7 +173,7 @@ std::string why_service(const std::vector<api::ServiceEntry>& instances,
   const std::string name = printable(instances.front().service.service);
   const auto all = instances.size();
   const auto bad = static_cast<std::size_t>(std::ranges::count_if(instances, is_critical));
-  const std::string failures = checks.text();
+  const std::string failures = checks.text() + explain_traffic(instances);
   if (all == 1) {
     return fmt::format("Service {} has one instance, {}, which {}.{}", name,
                        place_of(instances.front()), bad == 0 ? "is healthy" : "is failing",

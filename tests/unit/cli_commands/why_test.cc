@@ -41,6 +41,35 @@ TEST_F(WhyShell, a_service_fails_because_of_its_checks) {
             "failing: check \"port\" is critical, with output \"dial tcp: refused\".\n");
 }
 
+std::string placed(const std::string& id, const std::string& fields, const std::string& status) {
+  return R"({"Node":{"Node":"host-7","Address":"10.0.0.7"},"Service":{"ID":")" + id +
+         R"(","Service":"web",)" + fields + R"(},"Checks":[)" + check(id, status, "") + "]}";
+}
+
+TEST_F(WhyShell, healthy_instances_without_traffic_are_explained) {
+  answers("/v1/health/service/web",
+          "[" + placed("a", R"("Port":80,"Address":"db.example")", "passing") + "," +
+              placed("b", R"("Port":0)", "passing") + "," +
+              placed("c", R"("Port":80,"Weights":{"Passing":1,"Warning":0})", "warning") + "]");
+  EXPECT_EQ(run({"why", "web"}), 0) << err();
+  EXPECT_TRUE(out().ends_with(
+      " xDS clients do not get c on host-7 (10.0.0.7:80): the weight for the current status is 0."
+      " xDS clients do not get b on host-7 (10.0.0.7:0): no port is registered."
+      " xDS clients do not get a on host-7 (db.example:80): the address is not an IP address.\n"))
+      << out();
+}
+
+TEST_F(WhyShell, zones_say_where_their_clients_go) {
+  answers("/v1/health/service/web",
+          "[" + placed("a", R"("Port":80,"Locality":{"Zone":"east"})", "passing") + "," +
+              placed("b", R"("Port":81,"Locality":{"Zone":"west"})", "critical") + "]");
+  EXPECT_EQ(run({"why", "web"}), 0) << err();
+  EXPECT_TRUE(
+      out().ends_with(" Clients that prefer their zone use no other in east (1 of 1 healthy)."
+                      " Clients in west (0 of 1 healthy) use all zones.\n"))
+      << out();
+}
+
 TEST_F(WhyShell, failed_node_is_reported_once) {
   const std::string gone = check("serfHealth", "critical", "Agent not live or unreachable");
   answers("/v1/health/service/web", "[" + instance("a", gone) + "," + instance("b", gone) + "]");

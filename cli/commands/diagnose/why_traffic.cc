@@ -1,0 +1,85 @@
+#include "cli/commands/diagnose/why_traffic.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <cstddef>
+#include <map>
+#include <string_view>
+#include <utility>
+
+#include "api/query/routing.h"
+#include "base/core/host_port.h"
+#include "base/core/humanize.h"
+#include "base/core/printable.h"
+#include "base/core/text.h"
+
+namespace conclave::cli {
+namespace {
+
+/// A critical instance is explained by its checks.
+constexpr std::array<std::pair<api::NoTraffic, std::string_view>, 3> traffic_reasons = {{
+    {api::NoTraffic::zero_weight, "the weight for the current status is 0"},
+    {api::NoTraffic::no_port, "no port is registered"},
+    {api::NoTraffic::no_ip_address, "the address is not an IP address"},
+}};
+
+std::string explain_omissions(const std::vector<api::ServiceEntry>& instances) {
+  std::map<api::NoTraffic, std::vector<std::string>> omitted;
+  for (const api::ServiceEntry& instance : instances) {
+    const auto endpoint = api::endpoint_of(instance);
+    if (!endpoint) omitted[endpoint.error()].push_back(place_of(instance));
+  }
+  std::string text;
+  for (const auto& [reason, words] : traffic_reasons) {
+    if (!omitted.contains(reason)) continue;
+    text += fmt::format(" xDS clients do not get {}: {}.", in_words(omitted[reason], 3), words);
+  }
+  return text;
+}
+
+std::string explain_zones(const std::vector<api::ServiceEntry>& instances) {
+  struct ZoneCount {
+    std::size_t healthy = 0;
+    std::size_t registered = 0;
+  };
+  std::map<std::string, ZoneCount> zones;
+  for (const api::ServiceEntry& instance : instances) {
+    const auto& locality = instance.service.locality;
+    ZoneCount& count = zones[locality ? to_lower_ascii(locality->zone) : ""];
+    ++count.registered;
+    if (api::endpoint_of(instance) != std::unexpected(api::NoTraffic::critical)) ++count.healthy;
+  }
+  if (zones.size() == 1) return "";
+  std::vector<std::string> sufficient;
+  std::vector<std::string> short_of_instances;
+  for (const auto& [zone, count] : zones) {
+    if (zone.empty()) continue;
+    (api::zone_has_enough(count.healthy, count.registered) ? sufficient : short_of_instances)
+        .push_back(fmt::format("{} ({} of {} healthy)", zone, count.healthy, count.registered));
+  }
+  std::string text;
+  if (!sufficient.empty()) {
+    text +=
+        fmt::format(" Clients that prefer their zone use no other in {}.", in_words(sufficient));
+  }
+  if (!short_of_instances.empty()) {
+    text += fmt::format(" Clients in {} use all zones.", in_words(short_of_instances));
+  }
+  return text;
+}
+
+}  // namespace
+
+std::string place_of(const api::ServiceEntry& instance) {
+  const std::string& own = instance.service.address;
+  return fmt::format(
+      "{} on {} ({})", printable(instance.service.id), printable(instance.node.node),
+      printable(join_host_port(own.empty() ? instance.node.address : own, instance.service.port)));
+}
+
+std::string explain_traffic(const std::vector<api::ServiceEntry>& instances) {
+  return explain_omissions(instances) + explain_zones(instances);
+}
+
+}  // namespace conclave::cli
