@@ -62,6 +62,7 @@ await browse({ acceptDownloads: true }, async (page, open) => {
   const { Config } = await read('/v1/agent/self');
   await put('/v1/agent/service/register', JSON.stringify({ Name: 'mine', ID: 'mine-1' }));
   await open(`#/services/mine/${Config.NodeName}/mine-1`);
+  await page.getByText('xDS leaves it out: it has no port.').waitFor();
   await press('Start maintenance');
   await page.getByLabel('Reason').fill('new disk');
   await confirm('Start maintenance');
@@ -71,4 +72,16 @@ await browse({ acceptDownloads: true }, async (page, open) => {
   await press('Deregister');
   await confirm('Deregister');
   await page.getByText('This instance no longer exists').waitFor();
+
+  const Service = {
+    Service: 'far',
+    Address: 'db.example',
+    Ports: [{ Name: 'sql', Port: 5432, Default: true }],
+    Locality: { Zone: 'east' },
+  };
+  await put('/v1/catalog/register', JSON.stringify({ Node: 'far', Address: '::1', Service }));
+  await open('#/services/far/far/far');
+  for (const text of ['its address is not an IP address', 'sql 5432', 'east: 1 of 1 healthy']) {
+    await page.getByText(text).waitFor();
+  }
 });

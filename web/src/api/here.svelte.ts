@@ -6,6 +6,7 @@ import type { Self } from './types';
 
 class Here {
   #node = $state('');
+  #isServer = $state(false);
   #isAsked = false;
 
   /** The agent's node name, or "" until it is known and while another datacenter is shown. */
@@ -13,10 +14,17 @@ class Here {
     if (!this.#isAsked && !remoteDatacenter) {
       this.#isAsked = true;
       ask<Self>('/v1/agent/self')
-        .then(({ data }) => (this.#node = data.Config.NodeName))
+        .then(({ data }) => {
+          this.#node = data.Config.NodeName;
+          this.#isServer = data.Config.Server;
+        })
         .catch(() => (this.#isAsked = false));
     }
     return this.#node;
+  }
+
+  get isServer(): boolean {
+    return this.node !== '' && this.#isServer;
   }
 }
 

@@ -40,6 +40,9 @@ export interface CatalogService {
   Tags: string[];
   Address: string;
   Port: number;
+  Ports?: { Name: string; Port: number; Default: boolean }[];
+  Weights: { Passing: number; Warning: number };
+  Locality: { Region: string; Zone: string } | null;
   Meta: Record<string, string> | null;
 }
 

@@ -1,7 +1,7 @@
 <script lang="ts">
   // Maintenance and deregistration. Only an instance's own agent can do either, so for other hosts
-  // the dialog shows the command to run there. Instances without an agent are deregistered directly
-  // in the catalog.
+  // the dialog shows the command to run there. Any server does both for the node `agentless`. Other
+  // instances without an agent are deregistered directly in the catalog.
   import { pathOf, write } from '../../api/client';
   import { maintenance } from '../../api/health';
   import { here } from '../../api/here.svelte';
@@ -19,7 +19,7 @@
   const id = $derived(instance.Service.ID);
   const node = $derived(instance.Node.Node);
   const name = $derived(`${instance.Service.Service} · ${node}`);
-  const isOurs = $derived(node === here.node);
+  const isOurs = $derived(node === here.node || (node === 'agentless' && here.isServer));
   const hasAgent = $derived(instance.Checks.some((check) => check.CheckID === 'serfHealth'));
   const isInMaintenance = $derived(
     instance.Checks.some((check) => check.CheckID === maintenance.service(id)),
@@ -33,7 +33,7 @@
     maintain(false).catch((error) => notices.show(String(error.message)));
   }
   async function deregister() {
-    if (isOurs) await write('PUT', `/v1/agent/service/deregister/${pathOf(id)}`);
+    if (isOurs && hasAgent) await write('PUT', `/v1/agent/service/deregister/${pathOf(id)}`);
     else await write('PUT', '/v1/catalog/deregister', { body: { Node: node, ServiceID: id } });
   }
   /** Quotes the text as a shell argument. */
@@ -46,7 +46,7 @@
   });
 </script>
 
-{#if hasAgent}
+{#if hasAgent || isOurs}
   <button onclick={() => (isOurs && isInMaintenance ? endMaintenance() : (asked = 'maintenance'))}>
     {t(isInMaintenance ? 'instance.maintenance.end' : 'instance.maintenance')}
   </button>

@@ -10,10 +10,11 @@
   import Note from '../../parts/Note.svelte';
   import State from '../../parts/State.svelte';
   import { href } from '../../state/address.svelte';
-  import { t } from '../../texts/text.svelte';
+  import { number, t } from '../../texts/text.svelte';
   import CheckHistory from './CheckHistory.svelte';
   import Checks from './Checks.svelte';
   import InstanceActions from './InstanceActions.svelte';
+  import { noTraffic, zoneHealth } from './traffic';
 
   interface Props {
     name: string;
@@ -27,6 +28,14 @@
     instances.data?.find((one) => one.Node.Node === node && one.Service.ID === id),
   );
   const others = $derived(href(['services', name]));
+  const omitted = $derived(found && noTraffic(found));
+  const zone = $derived(found?.Service.Locality?.Zone);
+
+  function zoneText(own: string): string {
+    const { healthy, all, isEnough } = zoneHealth(instances.data ?? [], own);
+    const values = { zone: own, healthy: number(healthy), all: number(all) };
+    return t(isEnough ? 'instance.zone.enough' : 'instance.zone.short', values);
+  }
 </script>
 
 <Heading title="{name} · {node}" above={{ text: t('instance.others', { name }), href: others }}>
@@ -43,6 +52,13 @@
     {#if found}
       <div class="columns">
         <div class="stack">
+          {#if omitted}
+            <Note
+              kind="warn"
+              title={t(omitted === 'critical' ? 'traffic.none' : 'traffic.no-xds')}
+              text={t(`traffic.${omitted}`)}
+            />
+          {/if}
           <section class="stack tight" aria-labelledby="checks">
             <h2 id="checks">{t('service.checks')}</h2>
             {#if found.Checks.length > 0}
@@ -59,6 +75,16 @@
             <dl class="facts">
               <dt>{t('service.address')}</dt>
               <dd class="code">{endpoint(found)}</dd>
+              {#if found.Service.Ports}
+                <dt>{t('instance.ports')}</dt>
+                <dd class="code">
+                  {found.Service.Ports.map((one) => `${one.Name} ${one.Port}`).join(', ')}
+                </dd>
+              {/if}
+              {#if zone}
+                <dt>{t('instance.zone')}</dt>
+                <dd>{zoneText(zone)}</dd>
+              {/if}
               <dt>{t('service.node')}</dt>
               <dd><a href={href(['nodes', node])}>{node}</a></dd>
               <dt>{t('instance.id')}</dt>

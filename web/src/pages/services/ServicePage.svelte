@@ -10,6 +10,7 @@
   import State from '../../parts/State.svelte';
   import { href } from '../../state/address.svelte';
   import { count, t } from '../../texts/text.svelte';
+  import { noTraffic } from './traffic';
 
   let { name }: { name: string } = $props();
 
@@ -34,6 +35,8 @@
 
   /** Explains the instance's status in one line. */
   function reason({ one, state }: Row): string {
+    const omitted = noTraffic(one);
+    if (omitted && state === 'passing') return t(`traffic.${omitted}`);
     if (one.Checks.length === 0) return t('service.unchecked');
     if (state === 'passing') return count(one.Checks.length, 'service.allpass');
     const check = one.Checks.find((check) => check.Status === state);
