@@ -3,7 +3,7 @@
 import signal
 import time
 
-from checkers.discovery import in_health
+from clients.lookups import in_health
 from events.event import BRIEF_S, event, follower, for_seconds, impaired, killed, roles
 from events.network import around, blocked
 from testbed.host import Host

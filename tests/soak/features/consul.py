@@ -2,7 +2,7 @@
 
 import uuid
 
-from checkers.discovery import in_dns
+from clients.lookups import in_dns
 from features.workload import Workload
 from testbed.site import CLIENT_NODE
 from violations import require

@@ -39,6 +39,10 @@ class Datacenter:
                              "front_threads": threads},
                 autopilot={"server_stabilization_time": "1s",
                            "last_contact_threshold": f"{self.patience}s"})
+        if not host.is_previous_release():
+            config.setdefault("ports", {})["grpc"] = 8502
+            if host.is_server:
+                config["agentless"] = {"services": True}
         return config
 
     def nodes(self):
