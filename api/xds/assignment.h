@@ -1,0 +1,54 @@
+#pragma once
+
+/// From a resource's name and a service's instances to its endpoints. A client that rejects an
+/// assignment keeps its old endpoints, so the result is valid whatever the instances are.
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/model/catalog.h"
+#include "api/xds/resources.h"
+
+namespace conclave::api::xds {
+
+/// One way to read a name of the form `[tag.]service[:port]`.
+struct Selector {
+  std::string service;
+  std::string tag = {};        ///< "" = any.
+  std::string port_name = {};  ///< "" = the default port.
+
+  friend bool operator==(const Selector&, const Selector&) = default;
+};
+
+/// A name with more dots is split only at its last ones, because each reading costs a query.
+inline constexpr std::size_t tag_splits_max = 3;
+
+/// The readings of a name, with the longest service first. The first whose service has an instance
+/// applies, so a service whose name contains a dot or a colon wins.
+std::vector<Selector> selectors_of(std::string_view name);
+
+/// Drops all that does not affect endpoints, such as the output of checks.
+ServiceEntry routing_part(ServiceEntry entry);
+bool is_same_entry(const ServiceEntry& a, const ServiceEntry& b);
+
+/// Weights are scaled down to about this sum. Clients reject sums beyond 32 bits.
+inline constexpr std::int64_t weight_sum_max = 1 << 30;
+
+/// Instances at one address become one endpoint with the sum of their weights. Those in the
+/// client's `zone` have priority 0 and the rest 1, if the zone has enough; otherwise all have 0.
+std::vector<EndpointGroup> group_endpoints(std::span<const ServiceEntry> instances,
+                                           const Selector& selector, std::string_view zone);
+
+struct Assignment {
+  std::string resource;       ///< Encoded.
+  std::uint64_t version = 0;  ///< A hash of it; never 0.
+  bool has_endpoints = false;
+};
+
+Assignment make_assignment(std::string_view name, std::span<const EndpointGroup> groups);
+
+}  // namespace conclave::api::xds

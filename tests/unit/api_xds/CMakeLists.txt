@@ -1,0 +1,1 @@
+conclave_test(NAME unit_api_xds LABEL unit SOURCES assignment_test.cc stream_test.cc DEPS api_xds)
