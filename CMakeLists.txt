@@ -19,7 +19,7 @@ foreach(folder
     raft/core raft/wal raft/net raft/host
     api/model api/etcd api/zookeeper api/codec api/formats/msgpack api/query api/formats/hcl api/acl
     api/http
-    api/http2 api/grpc api/audit api/admission api/rest api/ui api/rpc api/locks
+    api/http2 api/grpc api/audit api/admission api/rest api/ui api/rpc api/locks api/xds
     api/formats/archive api/formats/etcd api/cloud/aws api/cloud/object_store
     daemon/command daemon/store daemon/tables daemon/state daemon/quota
     daemon/zookeeper/connection daemon/read
@@ -31,7 +31,7 @@ foreach(folder
     daemon/problems
     daemon/http
     agent/rules agent/local agent/acl agent/link agent/checks agent/sync agent/dns agent/http
-    daemon/dns
+    agent/xds daemon/dns
     cli/agent/sockaddr cli/agent/discover cli/agent/config cli/peer_files cli/commands
     cli/offline cli/convert cli/agent/process
     packaging tests)

@@ -55,12 +55,16 @@ struct NodeFacts {
   bool is_config_invalid = false;
   bool is_backup_destination_unsafe = false;
   std::uint64_t settings_awaiting_restart = 0;
+  /// The addresses of the gRPC port that serve no client, each with its reason.
+  std::vector<std::string> unavailable_grpc_addresses = {};
+  std::uint64_t rejecting_xds_streams = 0;
   // These cover the windows that node_sampler.h names.
   double commit_p99_ms = 0;
   std::uint64_t refused_writes = 0;
   std::uint64_t refused_connections = 0;
   std::uint64_t elections_won = 0;
   std::uint64_t expired_zookeeper_sessions = 0;
+  std::uint64_t xds_limits_reached = 0;
   std::map<std::string, std::uint64_t> check_changes = {};
 
   std::vector<FailingJob> failing_jobs = {};
@@ -93,6 +97,9 @@ struct NodeFacts {
                            field(0, "ConfigInvalid", &N::is_config_invalid),
                            field(0, "BackupDestinationUnsafe", &N::is_backup_destination_unsafe),
                            field(0, "SettingsAwaitingRestart", &N::settings_awaiting_restart),
+                           field(0, "UnavailableGRPCAddresses", &N::unavailable_grpc_addresses),
+                           field(0, "RejectingXDSStreams", &N::rejecting_xds_streams),
+                           field(0, "XDSLimitsReached", &N::xds_limits_reached),
                            field(0, "CommitP99", &N::commit_p99_ms),
                            field(0, "RefusedWrites", &N::refused_writes),
                            field(0, "RefusedConnections", &N::refused_connections),

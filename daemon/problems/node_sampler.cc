@@ -66,18 +66,25 @@ NodeFacts NodeSampler::sample() {
       .is_backup_destination_unsafe = gauge("conclave.backup.destination_unsafe") > 0,
       .settings_awaiting_restart =
           static_cast<std::uint64_t>(gauge("conclave.config.restart_needed")),
+      .rejecting_xds_streams = static_cast<std::uint64_t>(gauge("conclave.xds.streams_rejecting")),
       .commit_p99_ms = commit_p99_ms(now),
       .refused_writes = increase(refused_writes_, "conclave.replica.refused_growth"),
       .refused_connections = increase(refused_connections_, "conclave.http.connections.refused"),
       .elections_won = increase(elections_won_, "consul.raft.state.leader"),
       .expired_zookeeper_sessions =
           increase(expired_sessions_, "conclave.zookeeper.sessions_expired"),
+      .xds_limits_reached = increase(xds_limits_reached_, "conclave.xds.limits_reached"),
       .check_changes = check_changes(now)};
   // The size is 0 until the disk has been measured.
   if (gauge("conclave.disk.size_bytes") > 0) facts.free_bytes = gauge("conclave.disk.free_bytes");
   for (const GaugeReading& job : read_series(metrics_, "conclave.background.failing_seconds")) {
     if (job.value <= 0 || job.labels.empty()) continue;
     facts.failing_jobs.push_back({job.labels.front().value, static_cast<std::int64_t>(job.value)});
+  }
+  for (const GaugeReading& port : read_series(metrics_, "conclave.grpc.unavailable")) {
+    if (port.labels.size() != 2) continue;
+    facts.unavailable_grpc_addresses.push_back(port.labels.front().value + " (" +
+                                               port.labels.back().value + ")");
   }
   complete_(facts);
   return facts;

@@ -51,6 +51,7 @@ class NodeSampler {
   RecentIncrease refused_connections_{std::chrono::minutes(1)};
   RecentIncrease elections_won_{std::chrono::hours(1)};
   RecentIncrease expired_sessions_{std::chrono::minutes(10)};
+  RecentIncrease xds_limits_reached_{std::chrono::minutes(10)};
   std::map<std::string, RecentIncrease> check_changes_;
   std::deque<std::pair<Nanos, Totals>> commit_times_;
 };

@@ -45,6 +45,7 @@ conclave_fuzz(snapshot SOURCES snapshot_fuzz.cc DEPS daemon_snapshot)
 conclave_fuzz(store_files SOURCES store_files_fuzz.cc DEPS daemon_store)
 conclave_fuzz(text_values SOURCES text_values_fuzz.cc DEPS base_core)
 conclave_fuzz(wal SOURCES wal_fuzz.cc DEPS raft_wal)
+conclave_fuzz(xds_request SOURCES xds_request_fuzz.cc DEPS api_xds)
 conclave_fuzz(zookeeper_files SOURCES zookeeper_files_fuzz.cc
               DEPS api_zookeeper cli_commands)
 conclave_fuzz(zookeeper_request SOURCES zookeeper_request_fuzz.cc DEPS api_zookeeper)

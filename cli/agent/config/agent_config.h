@@ -44,6 +44,8 @@ struct Ports {
   std::int64_t zookeeper_tls = -1;
   std::int64_t etcd_metrics = -1;
   std::int64_t metrics = -1;  ///< <= 0 turns it off.
+  std::int64_t grpc = -1;     ///< Likewise, as is the next.
+  std::int64_t grpc_tls = -1;
   std::int64_t server = 8300;
   std::int64_t serf_lan = 8301;
   std::int64_t serf_wan = 8302;
@@ -114,11 +116,15 @@ struct AgentConfig {
   std::vector<std::string> etcd_metrics_addresses;  ///< IPs and unix:// paths.
   std::vector<std::string> zookeeper_addresses;     ///< IPs.
   std::vector<std::string> metrics_addresses;       ///< IPs and unix:// paths.
+  std::vector<std::string> grpc_addresses;      ///< IPs and unix:// paths; none if the port is off.
+  std::vector<std::string> grpc_tls_addresses;  ///< Likewise.
   Ports ports;
   UnixSocketPermissions unix_sockets;
   TlsOptions https_tls;
   TlsOptions etcd_tls;  ///< Without a certificate, the port is in the clear.
   TlsOptions zookeeper_tls;
+  std::optional<TlsOptions> grpc_tls;  ///< nullopt if the port is off, or tls.grpc is not valid.
+  bool grpc_uses_auto_cert = false;
   /// The blocks, such as "tls.etcd", that have a CA but do not require client certificates.
   std::vector<std::string> unused_client_cas;
   /// The certificate from `cluster secure`, for the etcd and ZooKeeper ports that have none.

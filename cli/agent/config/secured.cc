@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <initializer_list>
+#include <optional>
 #include <string_view>
 
 #include "base/core/assert.h"
@@ -100,6 +101,11 @@ TextList secure(const ClusterPart& cluster, Settings& settings) {
 }
 
 void add_issued_tls(const ClusterPart& cluster, AgentConfig& config) {
+  if (std::optional<TlsOptions>& grpc = config.grpc_tls;
+      cluster.step != open && grpc && grpc->certificate_file.empty() && grpc->key_file.empty()) {
+    grpc->certificate_file = cluster.cert_file;
+    grpc->key_file = cluster.key_file;
+  }
   if (config.server && cluster.step >= encrypted) {
     config.issued_tls.certificate_file = cluster.cert_file;
     config.issued_tls.key_file = cluster.key_file;

@@ -28,7 +28,8 @@ using ReadClusterPart = std::function<Result<ClusterPart>(const std::string& dat
 /// its location and the fix.
 TextList secure(const ClusterPart& cluster, Settings& settings);
 
-/// Sets AgentConfig::issued_tls, once the settings are loaded.
+/// Sets AgentConfig::issued_tls, and gives the certificate to a gRPC port that has none. Call it
+/// once the settings are loaded.
 void add_issued_tls(const ClusterPart& cluster, AgentConfig& config);
 
 }  // namespace conclave::cli

@@ -23,6 +23,7 @@
 #include "cli/agent/process/agent_part.h"
 #include "cli/agent/process/data_dir.h"
 #include "cli/agent/process/dns_part.h"
+#include "cli/agent/process/grpc_listeners.h"
 #include "cli/agent/process/host_interfaces.h"
 #include "cli/agent/process/listeners.h"
 #include "cli/agent/process/role.h"
@@ -118,6 +119,7 @@ class AgentProcess {
   std::unique_ptr<Role> role_;
   std::unique_ptr<AgentPart> agent_;
   std::optional<MetricsPort> metrics_port_;
+  std::optional<GrpcListeners> grpc_listeners_;
   bool ending_ = false;
   bool must_restart_ = false;
   int exit_code_ = 0;
@@ -228,6 +230,8 @@ Result<void> AgentProcess::begin() {
   main_.post([this] {
     jobs_.add(node_metrics_job(config_, metrics_, [this] { return role_->cluster_id(); }));
     role_->serve(listeners_->take_all());
+    if (has_grpc_port(config_))
+      grpc_listeners_.emplace(config_, *tls_, jobs_, std::bind_front(&Role::add, role_.get()));
     agent_->start();
     add_metric_jobs();
     if (const Nanos limit = watchdog_limit(); limit > Nanos{})
@@ -362,6 +366,7 @@ Task<void> AgentProcess::shut_down(bool graceful) {
   log_info("agent", "Requesting shutdown");
   exit_code_ = graceful ? 0 : 1;
   deadline_.waiting_for("the checks and watches");
+  if (grpc_listeners_) grpc_listeners_->stop();
   if (metrics_port_) co_await metrics_port_->stop();
   co_await agent_->stop();
   deadline_.waiting_for("the transfer of leadership and the remaining requests");

@@ -1,6 +1,7 @@
 // An agent that is not a server: the link, one front on main that forwards requests, and DNS.
 
 #include <functional>
+#include <optional>
 #include <utility>
 
 #include "agent/acl/default_token.h"
@@ -9,6 +10,7 @@
 #include "agent/http/forward.h"
 #include "agent/link/read_cache.h"
 #include "agent/link/shared_queries.h"
+#include "agent/xds/port.h"
 #include "api/http/server.h"
 #include "base/core/assert.h"
 #include "base/run/random.h"
@@ -25,6 +27,9 @@ namespace {
 /// Smaller than on servers, because each cache entry for an existing subject is a blocking query.
 constexpr dns::ViewLimits view_limits{
     .found_max = 1'024, .fleeting_max = 1'024, .found_bytes_max = 32ull << 20};
+
+/// xDS leaves a quarter of the agent's blocking queries to its HTTP clients.
+constexpr xds::Limits agent_xds_limits{.watches_max = agent::SharedQueries::queries_max / 4 * 3};
 
 class ClientRole final : public Role {
  public:
@@ -62,6 +67,7 @@ class ClientRole final : public Role {
                                      router_};
   agent::DefaultToken default_token_;
   api::HttpServer server_;
+  std::optional<xds::Port> grpc_port_;
   Loop dns_loop_{"dns"};
   dns::LinkDirectory dns_directory_;
   DnsPart dns_;
@@ -98,6 +104,10 @@ ClientRole::ClientRole(RoleParts parts, agent::ServerList servers,
            parts.clock, parts.metrics) {
   client_.link().translate_addresses(parts.config.requests.translates_addresses);
   agent::add_forward_routes(router_, forwarding_);
+  if (has_grpc_port(parts.config)) {
+    grpc_port_.emplace(main_, default_token_, http_limits(parts.config), agent_xds_limits,
+                       parts.metrics);
+  }
 }
 
 void ClientRole::connect(AgentPart& agent) {
@@ -117,12 +127,14 @@ void ClientRole::serve(std::vector<HttpSocket> sockets) {
 
 void ClientRole::add(std::vector<HttpSocket> sockets) {
   for (HttpSocket& socket : sockets) {
-    server_.serve(socket.descriptor, std::move(socket.tls));
+    const bool is_grpc = grpc_port_ && socket.protocol == Protocol::grpc;
+    (is_grpc ? grpc_port_->server() : server_).serve(socket.descriptor, std::move(socket.tls));
   }
 }
 
 Task<void> ClientRole::stop_fronts(Nanos grace) {
   co_await dns_.stop();
+  if (grpc_port_) co_await grpc_port_->stop(grace);
   forwarding_.locks.stop();
   co_await server_.stop(grace);
   co_await forwarding_.locks.settle(grace);
@@ -138,6 +150,7 @@ void ClientRole::reconfigure(const AgentConfig& config) {
         router_.reconfigure(options);
         client_.link().translate_addresses(options.translate_addresses);
         server_.limit_connections_per_client(limits);
+        if (grpc_port_) grpc_port_->reconfigure(limits);
       });
 }
 

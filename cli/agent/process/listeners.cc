@@ -73,7 +73,8 @@ Result<std::vector<Descriptor>> listen_for(const AgentConfig& config, Protocol p
                                               {"-etcd-port", "-etcd-port"},
                                               {"-zookeeper-port", "ports.zookeeper_tls"},
                                               {"ports.metrics", ""},
-                                              {"ports.etcd_metrics", ""}};
+                                              {"ports.etcd_metrics", ""},
+                                              {"-grpc-port", "-grpc-tls-port"}};
   return open_tcp_port(config, address, port,
                        settings[static_cast<std::size_t>(protocol)][has_tls ? 1 : 0],
                        protocol == Protocol::metrics        ? "addresses.metrics"
@@ -132,6 +133,14 @@ Result<Listeners> Listeners::open_https(const AgentConfig& config,
   return listeners;
 }
 
+Result<Listeners> Listeners::open_grpc(const AgentConfig& config, const std::string& address,
+                                       const std::shared_ptr<const ListenerTls>& tls) {
+  Listeners listeners;
+  const std::int64_t port = tls != nullptr ? config.ports.grpc_tls : config.ports.grpc;
+  CONCLAVE_TRY(listeners.open(config, {address}, port, tls, Protocol::grpc));
+  return listeners;
+}
+
 Result<void> Listeners::open(const AgentConfig& config, const std::vector<std::string>& addresses,
                              std::int64_t port, const std::shared_ptr<const ListenerTls>& tls,
                              Protocol protocol) {
@@ -181,6 +190,7 @@ void tell_places(const Listeners& listeners) {
              : place.protocol == Protocol::zookeeper    ? "zookeeper"
              : place.protocol == Protocol::metrics      ? "metrics"
              : place.protocol == Protocol::etcd_metrics ? "etcd-metrics"
+             : place.protocol == Protocol::grpc         ? (place.tls ? "grpc-tls" : "grpc")
              : place.tls                                ? "https"
                                                         : "http");
   }

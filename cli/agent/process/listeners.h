@@ -21,8 +21,8 @@ struct HttpSocket {
   Protocol protocol = Protocol::http;
 };
 
-/// The open HTTP, HTTPS, etcd, ZooKeeper and metrics sockets of this process. The files of UNIX
-/// sockets are removed with this object.
+/// The open HTTP, HTTPS, etcd, ZooKeeper, gRPC and metrics sockets of this process. The files of
+/// UNIX sockets are removed with this object.
 class Listeners {
  public:
   /// Opens all configured addresses. Errors contain the address and what to do.
@@ -32,6 +32,9 @@ class Listeners {
   /// Only those of HTTPS.
   static Result<Listeners> open_https(const AgentConfig& config,
                                       std::shared_ptr<const ListenerTls> https);
+  /// Only one address of the gRPC port; with `tls`, of ports.grpc_tls.
+  static Result<Listeners> open_grpc(const AgentConfig& config, const std::string& address,
+                                     const std::shared_ptr<const ListenerTls>& tls);
   ~Listeners();
   Listeners(Listeners&&) noexcept = default;
   Listeners& operator=(Listeners&&) = delete;
@@ -57,6 +60,10 @@ class Listeners {
   std::vector<ListeningPlace> places_;
   std::vector<std::string> files_;
 };
+
+inline bool has_grpc_port(const AgentConfig& config) {
+  return config.ports.grpc > 0 || config.ports.grpc_tls > 0;
+}
 
 /// Logs each address that the process listens on.
 void tell_places(const Listeners& listeners);

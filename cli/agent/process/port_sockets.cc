@@ -30,7 +30,9 @@ TextList addresses_at(const AgentConfig& config, std::int64_t port) {
   for (const auto& [number, addresses] : all) {
     if (number == port) named.insert(named.end(), addresses.begin(), addresses.end());
   }
-  return named;
+  // A gRPC port that collides with another must not change how that one is opened.
+  if (!named.empty()) return named;
+  return port == ports.grpc_tls ? config.grpc_tls_addresses : config.grpc_addresses;
 }
 
 }  // namespace

@@ -93,17 +93,15 @@ std::string banner(const AgentConfig& config, const Identity& identity,
   line("Datacenter", fmt::format("'{}' (Segment: '<all>')", config.datacenter));
   line("Server", fmt::format("{} (Bootstrap: {})", config.server, config.bootstrap));
   line("Client Addr",
-       fmt::format("{} (HTTP: {}, HTTPS: {}, gRPC: -1, DNS: {})", config.http_addresses,
-                   config.ports.http, config.ports.https, config.ports.dns));
+       fmt::format("{} (HTTP: {}, HTTPS: {}, gRPC: {}, DNS: {})", config.http_addresses,
+                   config.ports.http, config.ports.https, config.ports.grpc, config.ports.dns));
   line("Cluster Addr", fmt::format("{} (LAN: {}, WAN: {})", identity.address, config.ports.serf_lan,
                                    config.ports.serf_wan));
   line("Data", identity.data_dir + (config.dev ? " (removed on exit)" : ""));
   for (const ListeningPlace& place : places) {
-    constexpr const char* names[][2] = {{"HTTP", "HTTPS"},
-                                        {"etcd", "etcd with TLS"},
-                                        {"ZooKeeper", "ZooKeeper with TLS"},
-                                        {"Metrics", ""},
-                                        {"etcd metrics", ""}};
+    constexpr const char* names[][2] = {
+        {"HTTP", "HTTPS"}, {"etcd", "etcd with TLS"}, {"ZooKeeper", "ZooKeeper with TLS"},
+        {"Metrics", ""},   {"etcd metrics", ""},      {"gRPC", "gRPC with TLS"}};
     line("Listening",
          fmt::format("{} on {}", names[static_cast<std::size_t>(place.protocol)][place.tls ? 1 : 0],
                      place.address));

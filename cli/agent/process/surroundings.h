@@ -36,7 +36,7 @@ Nanos watchdog_limit();
 /// process that hangs. The loops must outlive the job.
 JobSpec watchdog_job(std::vector<Loop*> loops, Nanos limit);
 
-enum class Protocol : std::uint8_t { http, etcd, zookeeper, metrics, etcd_metrics };
+enum class Protocol : std::uint8_t { http, etcd, zookeeper, metrics, etcd_metrics, grpc };
 
 /// Where the agent answers HTTP.
 struct ListeningPlace {

@@ -125,6 +125,19 @@ Values disk_slow(const NodeFacts& node) {
 Values log_deleted(const NodeFacts& node) { return values_if(node.is_log_deleted); }
 
 /// Without a leader, many jobs fail for that one reason.
+Values grpc_port_unavailable(const NodeFacts& node) {
+  return values_if(!node.unavailable_grpc_addresses.empty(),
+                   {in_words(node.unavailable_grpc_addresses)});
+}
+
+Values xds_updates_rejected(const NodeFacts& node) {
+  return values_if(node.rejecting_xds_streams > 0, {counted(node.rejecting_xds_streams, "stream")});
+}
+
+Values xds_limit_reached(const NodeFacts& node) {
+  return values_if(node.xds_limits_reached > 0, {counted(node.xds_limits_reached, "xDS stream")});
+}
+
 Cases background_job_failing(const Facts& facts) {
   return facts.lacks_leader() ? Cases{} : each_node<failing_jobs>(facts);
 }
@@ -188,6 +201,17 @@ constexpr Rule node_table[] = {
      "Checks on {0} have kept changing their status in the last 15 minutes: {1}.",
      "Fix the cause, or set failures_before_critical and success_before_passing.",
      "conclave why {0}"},
+    {"grpc_port_unavailable", Severity::warning, Kind::node, each_node<grpc_port_unavailable>,
+     "{0} serves no gRPC client at {1}. Its log has the error, and it keeps trying.",
+     "Free the port or supply a certificate, or else remove ports.grpc and ports.grpc_tls.",
+     "conclave monitor"},
+    {"xds_updates_rejected", Severity::warning, Kind::node, each_node<xds_updates_rejected>,
+     "xDS clients of {0} have rejected their latest update on {1}, and keep their old endpoints.",
+     "That node logs each client's reason.", "conclave monitor"},
+    {"xds_limit_reached", Severity::warning, Kind::node, each_node<xds_limit_reached>,
+     "{1} exceeded a limit on {0} in the last 10 minutes. Such a client gets no new services.",
+     "That node logs the client and the limit. Give the client a token that reads fewer services.",
+     "conclave monitor"},
     {"background_job_failing", Severity::warning, Kind::node, background_job_failing,
      "Background jobs on {0} keep failing: {1}.", "That node logs the error once a minute.",
      "conclave monitor"},

@@ -41,6 +41,7 @@ class MetricsTest(unittest.TestCase):
         cluster = Cluster(1, config={"storage": {"keyspace_quotas": {"kv": {"keys": 1000}}}})
         etcd_port = cluster.members[0].ports["etcd"] = free_port()
         zookeeper_port = cluster.members[0].ports["zookeeper"] = free_port()
+        grpc_port = cluster.members[0].ports["grpc"] = free_port()
         with tempfile.TemporaryDirectory() as papers, cluster:
             with contextlib.closing(http.client.HTTPConnection("127.0.0.1", etcd_port)) as etcd:
                 etcd.request("POST", "/v3/kv/range", '{"key": "YQ=="}')
@@ -52,6 +53,7 @@ class MetricsTest(unittest.TestCase):
             certificate = {"cert_file": f"{papers}/dc1-client-consul-0.pem",
                            "key_file": f"{papers}/dc1-client-consul-0-key.pem"}
             agent = cluster.add_agent("agent-1", {"tls": {"internal_rpc": certificate}})
+            agent.ports["grpc"] = grpc_port  # It is taken, which has a metric.
             agent.start(wait=False)
             agent.wait_until_listed()
             registered = agent.put("/v1/agent/service/register",

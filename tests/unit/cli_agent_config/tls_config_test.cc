@@ -25,6 +25,19 @@ TEST(TlsConfig, is_off_by_default) {
   EXPECT_EQ(config->rpc_tls, NodeTlsOptions{.tls = {.verify = false}});
 }
 
+TEST(TlsConfig, a_mistake_in_the_grpc_settings_closes_that_port_with_a_warning) {
+  for (const char* text :
+       {"ports { grpc = 70000 }", "ports { grpc_tls = -2 }",
+        R"(ports { grpc = 1 } addresses { grpc = "host.invalid" })",
+        R"(ports { grpc = 1, grpc_tls = 1 } tls { grpc { tls_min_version = "x" } })"}) {
+    const auto config = load(text);
+    ASSERT_TRUE(config) << config.error().message;
+    EXPECT_TRUE(config->grpc_addresses.empty()) << text;
+    EXPECT_FALSE(config->grpc_tls) << text;
+    EXPECT_GT(config->warnings.size(), load("")->warnings.size()) << text;
+  }
+}
+
 TEST(TlsConfig, a_client_port_with_a_ca_of_its_own_trusts_none_of_the_defaults) {
   const auto config = load(R"(
     tls {

@@ -91,6 +91,13 @@ const Cause causes[] = {
      "2 changed settings"},
     {"check_flapping", "s2", [](Facts& f) { f.nodes[1].check_changes["web"] = 6; },
      "web (6 times)"},
+    {"grpc_port_unavailable", "s2",
+     [](Facts& f) { f.nodes[1].unavailable_grpc_addresses = {"127.0.0.1:8502 (in use)"}; },
+     "at 127.0.0.1:8502 (in use)."},
+    {"xds_updates_rejected", "s2", [](Facts& f) { f.nodes[1].rejecting_xds_streams = 2; },
+     "on 2 streams"},
+    {"xds_limit_reached", "s2", [](Facts& f) { f.nodes[1].xds_limits_reached = 1; },
+     "1 xDS stream exceeded"},
     {"background_job_failing", "s2", [](Facts& f) { f.nodes[1].failing_jobs[0].failing_s = 130; },
      "backups (for 2 min)"},
 

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <sys/un.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -24,6 +25,12 @@ constexpr KeyRule network_keys[] = {
     {"addresses.etcd_metrics", text,
      "addresses for etcd's metrics and probes: IP addresses or unix:///path; by default "
      "client_addr",
+     address_list, per_node},
+    {"addresses.grpc", text,
+     "addresses for gRPC: IP addresses or unix:///path; by default client_addr", address_list,
+     per_node},
+    {"addresses.grpc_tls", text,
+     "addresses for gRPC over TLS: IP addresses or unix:///path; by default client_addr",
      address_list, per_node},
     {"addresses.http", text,
      "addresses for HTTP: IP addresses or unix:///path; by default client_addr", address_list,
@@ -63,6 +70,12 @@ constexpr KeyRule network_keys[] = {
      "port that serves only etcd's metrics and probes, without TLS or credentials, such as 2381; "
      "-1 or 0 turns it off",
      port_range, per_node},
+    {"ports.grpc", CONCLAVE_FIELD(ports.grpc),
+     "port for [xDS and consul-k8s](xds.md) without TLS, usually 8502; -1 or 0 turns it off",
+     port_range, Flag{"grpc-port"}, per_node, lenient},
+    {"ports.grpc_tls", CONCLAVE_FIELD(ports.grpc_tls),
+     "port for xDS and consul-k8s over TLS, usually 8503; -1 or 0 turns it off", port_range,
+     Flag{"grpc-tls-port"}, per_node, lenient},
     {"ports.http", CONCLAVE_FIELD(ports.http), "port for HTTP; -1 or 0 turns it off", port_range,
      Flag{"http-port"}, per_node},
     {"ports.https", CONCLAVE_FIELD(ports.https),
@@ -210,6 +223,32 @@ void warn_of_unused_addresses(Settings& settings, std::string_view path,
   }
 }
 
+/// Releases have ignored these keys, so an address that is not valid is left out with a warning.
+TextList grpc_addresses(Settings& settings, std::string_view path, std::int64_t port) {
+  if (port <= 0) return {};
+  TextList addresses;
+  for (std::string& address : listener_addresses(settings, path)) {
+    if (is_socket(address) && !settings.is_given(path)) continue;
+    if (const auto checked = check_http_addresses({address}, settings, path); !checked) {
+      settings.warn(checked.error().message + ": gRPC is not served there");
+    } else if (std::ranges::count(addresses, address) == 0) {
+      addresses.push_back(std::move(address));
+    }
+  }
+  if (addresses.empty()) settings.warn(fmt::format("gRPC needs an address: set {}", path));
+  return addresses;
+}
+
+void settle_grpc_ports(Settings& settings, AgentConfig& config) {
+  Ports& ports = config.ports;
+  if (ports.grpc > 0 && ports.grpc == ports.grpc_tls) {
+    settings.ignore("ports.grpc", "ports.grpc_tls has this port");
+    ports.grpc = -1;
+  }
+  config.grpc_addresses = grpc_addresses(settings, "addresses.grpc", ports.grpc);
+  config.grpc_tls_addresses = grpc_addresses(settings, "addresses.grpc_tls", ports.grpc_tls);
+}
+
 Result<void> settle_network(Settings& settings, AgentConfig& config) {
   for (std::string* address : {&config.bind_addr, &config.serf_lan_addr, &config.advertise_addr}) {
     *address = without_brackets(std::move(*address));
@@ -242,6 +281,7 @@ Result<void> settle_network(Settings& settings, AgentConfig& config) {
   if (settings.is_given("addresses.metrics") && config.ports.metrics <= 0) {
     settings.ignore("addresses.metrics", "ports.metrics is not set");
   }
+  settle_grpc_ports(settings, config);
   warn_of_unused_addresses(settings, "addresses.etcd", config.etcd_addresses);
   warn_of_unused_addresses(settings, "addresses.https", config.https_addresses);
   warn_of_unused_addresses(settings, "addresses.zookeeper", config.zookeeper_addresses);

@@ -57,6 +57,21 @@ constexpr KeyRule tls_keys[] = {
     {"tls.etcd.tls_min_version", text, "etcd port: minimum version of TLS, from TLSv1_0 to TLSv1_3",
      Default{"TLSv1_2"}, reloads},
     {"tls.etcd.verify_incoming", boolean, "etcd port: require client certificates", reloads},
+    {"tls.grpc.ca_file", text, "gRPC: file with the CA certificates to trust", reloads,
+     compared_if_set},
+    {"tls.grpc.ca_path", text, "gRPC: directory with CA certificates to trust", reloads,
+     compared_if_set},
+    {"tls.grpc.cert_file", text, "gRPC: file with the certificate of this agent", reloads,
+     per_node},
+    {"tls.grpc.key_file", text, "gRPC: file with the private key of this agent", reloads, per_node},
+    {"tls.grpc.tls_cipher_suites", text, "gRPC: cipher suites for TLS 1.2, separated by commas",
+     reloads, compared_if_set},
+    {"tls.grpc.tls_min_version", text, "gRPC: minimum version of TLS, from TLSv1_0 to TLSv1_3",
+     Default{"TLSv1_2"}, reloads, compared_if_set},
+    {"tls.grpc.use_auto_cert", CONCLAVE_FIELD(grpc_uses_auto_cert),
+     "gRPC: use the certificate from auto_encrypt", reloads, per_node},
+    {"tls.grpc.verify_incoming", boolean, "gRPC: require client certificates", reloads,
+     compared_if_set},
     {"tls.grpc.verify_outgoing", boolean, "gRPC: not allowed", reloads},
     {"tls.grpc.verify_server_hostname", boolean,
      "gRPC: not allowed here; valid only for internal RPC", reloads},
@@ -226,8 +241,8 @@ Result<TlsOptions> read_section(const Section& section) {
   return options;
 }
 
-/// A CA of `tls.defaults` usually signs the certificates of all agents. So a port of etcd or
-/// ZooKeeper that names CAs of its own trusts no others.
+/// A CA of `tls.defaults` usually signs the certificates of all agents. So a port of etcd,
+/// ZooKeeper or gRPC that names CAs of its own trusts no others.
 Result<TlsOptions> read_client_port(const Settings& settings, std::string_view listener) {
   CONCLAVE_TRY_ASSIGN(TlsOptions options, read_section(Section(settings, listener)));
   const bool has_file = settings.is_given(fmt::format("tls.{}.ca_file", listener));
@@ -281,6 +296,20 @@ Result<void> fill_auto_encrypt(const Settings& settings, AgentConfig& config) {
   return {};
 }
 
+/// Releases have ignored tls.grpc, so a mistake in it closes the port but does not stop the agent.
+void settle_grpc_tls(Settings& settings, AgentConfig& config) {
+  if (config.ports.grpc > 0 && config.ports.https > 0 && config.https_tls.verify) {
+    settings.warn(
+        "ports.grpc serves the catalog without the client certificates that HTTPS requires: use "
+        "ports.grpc_tls, or turn it off");
+  }
+  if (config.ports.grpc_tls <= 0) return;
+  auto options = read_client_port(settings, "grpc");
+  if (!options) return settings.warn(options.error().message + ": ports.grpc_tls serves no client");
+  options->accepts_http2 = true;
+  config.grpc_tls = std::move(*options);
+}
+
 Result<void> settle_tls(Settings& settings, AgentConfig& config) {
   for (const char* path : {"tls.defaults.verify_server_hostname", "tls.grpc.verify_server_hostname",
                            "tls.https.verify_server_hostname"}) {
@@ -296,6 +325,7 @@ Result<void> settle_tls(Settings& settings, AgentConfig& config) {
   config.etcd_tls.accepts_http2 = true;
   if (!config.etcd_tls.certificate_file.empty()) config.etcd_requires_tls = true;
   CONCLAVE_TRY_ASSIGN(config.zookeeper_tls, read_client_port(settings, "zookeeper"));
+  settle_grpc_tls(settings, config);
   // Both ports share it, so the stricter version applies. It asks for no client certificate.
   TlsOptions& issued = config.issued_tls;
   issued.verify = false;

@@ -8,7 +8,7 @@ constexpr std::string_view no_experiments = "there are no experimental features"
 constexpr std::string_view no_segments = "there are no network segments";
 constexpr std::string_view enterprise = "it is a feature of Consul Enterprise";
 constexpr std::string_view fixed_timing = "the time is fixed";
-constexpr std::string_view no_grpc = "there is no gRPC";
+constexpr std::string_view tcp_keepalive = "the gRPC port uses TCP keep-alive";
 constexpr std::string_view no_mesh = "there is no service mesh";
 constexpr std::string_view other_program = "it belongs to another program";
 constexpr std::string_view use_advertise = "use advertise_addr";
@@ -41,8 +41,6 @@ constexpr KeyRule unsupported_keys[] = {
     {"acl_disabled_ttl", duration, "deprecated alias of acl.disabled_ttl", KeyClass::moot},
     {"acl_enforce_version_8", boolean, "the ACL rules introduced in Consul 0.8 are always enforced",
      KeyClass::moot},
-    {"addresses.grpc", text, "addresses for gRPC", Ignored{no_grpc}, address_list},
-    {"addresses.grpc_tls", text, "addresses for gRPC over TLS", Ignored{no_grpc}, address_list},
     {"advertise_addr_ipv6", text, "IPv6 address to advertise to other nodes",
      Ignored{use_advertise}, one_address},
     {"advertise_reconnect_timeout", duration,
@@ -128,13 +126,11 @@ constexpr KeyRule unsupported_keys[] = {
     {"peering.test_allow_peer_registrations", boolean, "for tests", Ignored{no_mesh}},
     {"performance.enable_xds_load_balancing", boolean, "there is no service mesh", KeyClass::moot},
     {"performance.grpc_keepalive_interval", integer,
-     "interval between gRPC keepalive pings, in seconds", Ignored{no_grpc}},
+     "interval between gRPC keepalive pings, in seconds", Ignored{tcp_keepalive}},
     {"performance.grpc_keepalive_timeout", integer, "timeout for gRPC keepalive pings, in seconds",
-     Ignored{no_grpc}},
+     Ignored{tcp_keepalive}},
     {"ports.expose_max_port", integer, "highest port for exposed checks", Ignored{no_mesh}},
     {"ports.expose_min_port", integer, "lowest port for exposed checks", Ignored{no_mesh}},
-    {"ports.grpc", integer, "port for gRPC", Ignored{no_grpc}, Flag{"grpc-port"}},
-    {"ports.grpc_tls", integer, "port for gRPC over TLS", Ignored{no_grpc}, Flag{"grpc-tls-port"}},
     {"ports.proxy_max_port", integer, "highest port for proxies", Ignored{no_mesh}},
     {"ports.proxy_min_port", integer, "lowest port for proxies", Ignored{no_mesh}},
     {"ports.sidecar_max_port", integer, "highest port for sidecars", Ignored{no_mesh}},
@@ -222,17 +218,6 @@ constexpr KeyRule unsupported_keys[] = {
      Ignored{"use telemetry.statsd_address, which statsite accepts too"}},
     {"telemetry.statsite_prefix", text, "prefix for metric names in statsite",
      Ignored{scrape_metrics}},
-    {"tls.grpc.ca_file", text, "gRPC: file with the CA certificates to trust", Ignored{no_grpc}},
-    {"tls.grpc.ca_path", text, "gRPC: directory with CA certificates to trust", Ignored{no_grpc}},
-    {"tls.grpc.cert_file", text, "gRPC: file with the certificate of this agent", Ignored{no_grpc}},
-    {"tls.grpc.key_file", text, "gRPC: file with the private key of this agent", Ignored{no_grpc}},
-    {"tls.grpc.tls_cipher_suites", text, "gRPC: cipher suites for TLS 1.2, separated by commas",
-     Ignored{no_grpc}},
-    {"tls.grpc.tls_min_version", text, "gRPC: minimum version of TLS, from TLSv1_0 to TLSv1_3",
-     Ignored{no_grpc}},
-    {"tls.grpc.use_auto_cert", boolean, "gRPC: use the certificate from auto_encrypt",
-     Ignored{no_grpc}},
-    {"tls.grpc.verify_incoming", boolean, "gRPC: require client certificates", Ignored{no_grpc}},
     {"tls.https.verify_outgoing", boolean,
      "HTTPS: no effect, because listeners make no outgoing connections", KeyClass::moot},
     {"tls_prefer_server_cipher_suites", boolean,

@@ -369,7 +369,9 @@ void use_own_certificate(AgentConfig& config, const std::string& data_dir) {
   // A node with its own certificate must also trust peers with cluster-issued certificates.
   config.rpc_tls.tls.also_ca_file = files.ca_bundle;
   if (!config.auto_encrypt.tls || !has_certificate(data_dir, config.node_name)) return;
-  for (TlsOptions* tls : {&config.rpc_tls.tls, &config.https_tls}) {
+  std::vector<TlsOptions*> ports = {&config.rpc_tls.tls, &config.https_tls};
+  if (config.grpc_tls && config.grpc_uses_auto_cert) ports.push_back(&*config.grpc_tls);
+  for (TlsOptions* tls : ports) {
     if (!tls->certificate_file.empty() || !tls->key_file.empty()) continue;
     tls->certificate_file = files.certificate;
     tls->key_file = files.key;

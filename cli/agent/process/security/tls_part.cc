@@ -77,6 +77,7 @@ Result<std::unique_ptr<TlsPart>> TlsPart::open(const AgentConfig& config, JobRun
   part->https_options_ = config.https_tls;
   part->etcd_options_ = config.etcd_tls;
   part->zookeeper_options_ = config.zookeeper_tls;
+  part->grpc_options_ = config.grpc_tls;
   part->issued_options_ = config.issued_tls;
   part->node_options_ = config.rpc_tls;
   part->seen_ = part->files();
@@ -92,10 +93,15 @@ Result<std::unique_ptr<TlsPart>> TlsPart::open(const AgentConfig& config, JobRun
     CONCLAVE_TRY_ASSIGN(part->zookeeper_,
                         ListenerTls::open(part->with_revoked(config.zookeeper_tls)));
   }
+  CONCLAVE_TRY_ASSIGN(part->grpc_, ListenerTls::open({.verify = false}));
   CONCLAVE_TRY_ASSIGN(part->issued_, ListenerTls::open(config.issued_tls));
   CONCLAVE_TRY_ASSIGN(part->nodes_, NodeCertificates::open(part->nodes_now()));
   jobs.add({.name = "certificate_files",
-            .begin = [self = part.get()] { self->check_https(self->has_https_); },
+            .begin =
+                [self = part.get()] {
+                  self->check_https(self->has_https_);
+                  self->reload_grpc();
+                },
             .run = [self = part.get()](JobRun) { return self->poll_files(); }});
   return part;
 }
@@ -136,12 +142,14 @@ Task<JobResult> TlsPart::poll_files() {
     reload_error_ = found.error().message;
   } else if (*found == seen_) {
     reload_error_.clear();
+    if (!grpc_error_.empty()) reload_grpc();
   } else {
     reload_if_changed();
   }
   if (has_https_) check_expiry("HTTPS", *https_);
   if (etcd_ != nullptr) check_expiry("etcd", *etcd_);
   if (zookeeper_ != nullptr) check_expiry("zookeeper", *zookeeper_);
+  check_expiry("gRPC", *grpc_);
   check_expiry("internal_rpc", nodes_->listener());
   const auto valid = nodes_->listener().validity();
   const Nanos left =
@@ -165,6 +173,7 @@ std::vector<daemon::problems::CertificateLife> TlsPart::certificates() const {
   if (has_https_) add(*https_, https_options_);
   if (etcd_ != nullptr) add(*etcd_, etcd_options_);
   if (zookeeper_ != nullptr) add(*zookeeper_, zookeeper_options_);
+  if (grpc_options_) add(*grpc_, *grpc_options_);
   add(nodes_->listener(), node_options_.tls);
   return lives;
 }
@@ -184,12 +193,25 @@ void TlsPart::reload_if_changed() {
 }
 
 std::vector<TlsOptions> TlsPart::all_options() const {
-  return {https_options_, etcd_options_, zookeeper_options_, issued_options_, node_options_.tls};
+  return {https_options_,     etcd_options_,
+          zookeeper_options_, grpc_options_.value_or(TlsOptions{}),
+          issued_options_,    node_options_.tls};
 }
 
 std::string TlsPart::files() const { return describe(all_options()); }
 
+void TlsPart::reload_grpc() {
+  if (!grpc_options_) return;
+  const Result<void> done = grpc_->reload(with_revoked(*grpc_options_));
+  std::string error = done ? "" : done.error().message;
+  if (done && !grpc_->validity()) error = "set tls.grpc.cert_file and key_file";
+  if (std::exchange(grpc_error_, error) == error || error.empty()) return;
+  log_warn("agent", "ports.grpc_tls has no {} certificate: {}",
+           grpc_->validity() ? "new" : "usable", error);
+}
+
 Result<void> TlsPart::reload() {
+  reload_grpc();
   CONCLAVE_TRY(https_->reload(with_revoked(https_options_)));
   if (etcd_ != nullptr) CONCLAVE_TRY(etcd_->reload(with_revoked(etcd_options_)));
   if (zookeeper_ != nullptr) CONCLAVE_TRY(zookeeper_->reload(with_revoked(zookeeper_options_)));
@@ -202,6 +224,7 @@ void TlsPart::reconfigure(const AgentConfig& config) {
   https_options_ = config.https_tls;
   if (has_etcd_tls(config)) etcd_options_ = config.etcd_tls;
   if (config.ports.zookeeper_tls > 0) zookeeper_options_ = config.zookeeper_tls;
+  if (config.grpc_tls) grpc_options_ = config.grpc_tls;
   issued_options_ = config.issued_tls;
   node_options_ = config.rpc_tls;
   seen_ = files();

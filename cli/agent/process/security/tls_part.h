@@ -5,6 +5,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,9 @@ class TlsPart {
   const std::shared_ptr<ListenerTls>& etcd() const { return etcd_; }
   /// Likewise for ports.zookeeper_tls.
   const std::shared_ptr<ListenerTls>& zookeeper() const { return zookeeper_; }
+  /// For ports.grpc_tls. Its files never fail a start or a reload: while they cannot be used, it
+  /// has its previous certificate or none.
+  const std::shared_ptr<ListenerTls>& grpc() const { return grpc_; }
   /// For AgentConfig::issued_tls. It has no certificate until the cluster is secured.
   const std::shared_ptr<ListenerTls>& issued() const { return issued_; }
   const std::shared_ptr<NodeCertificates>& nodes() const { return nodes_; }
@@ -59,6 +63,7 @@ class TlsPart {
   /// Returns a fingerprint of the files: their paths, inodes, sizes and modification times.
   std::string files() const;
   Result<void> reload();
+  void reload_grpc();
   // The configured options, plus the cluster's revocation list.
   TlsOptions with_revoked(TlsOptions options) const;
   NodeTlsOptions nodes_now() const;
@@ -71,16 +76,19 @@ class TlsPart {
   TlsOptions https_options_;
   TlsOptions etcd_options_;
   TlsOptions zookeeper_options_;
+  std::optional<TlsOptions> grpc_options_;
   TlsOptions issued_options_;
   NodeTlsOptions node_options_;
   std::vector<RevokedCertificates> revoked_;
   std::shared_ptr<ListenerTls> https_;
   std::shared_ptr<ListenerTls> etcd_;
   std::shared_ptr<ListenerTls> zookeeper_;
+  std::shared_ptr<ListenerTls> grpc_;
   std::shared_ptr<ListenerTls> issued_;
   std::shared_ptr<NodeCertificates> nodes_;
-  std::string seen_;                        ///< Result of files() at the last load.
-  std::string reload_error_;                ///< Error of the last reload; "" = none.
+  std::string seen_;          ///< Result of files() at the last load.
+  std::string reload_error_;  ///< Error of the last reload; "" = none.
+  std::string grpc_error_;    ///< Why the gRPC port cannot use its files; "" = it can.
   std::map<std::string, Gauge*> expiries_;  ///< Per listener, once it has had a certificate.
   Nanos warned_at_{};
 };

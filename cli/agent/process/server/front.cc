@@ -17,7 +17,8 @@
 namespace conclave::cli {
 namespace {
 
-Task<bool> stop_server(api::HttpServer* server, Nanos grace) {
+template <class Server>
+Task<bool> stop_server(Server* server, Nanos grace) {
   co_await server->stop(grace);
   co_return true;
 }
@@ -75,6 +76,8 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
     agents_.emplace(loop_, shared.rpc_server, shared.metrics);
     agents_->add_lasting(api::RpcMethod::http, forwarded_handler(loop_, shared));
   }
+  if (shared.has_grpc_port)
+    grpc_port_.emplace(loop_, default_token_, shared.limits, xds::Limits{}, shared.metrics);
   if (shared.etcd.options.client_url.empty()) return;
   api::HttpLimits limits = shared.limits;
   limits.client_pool = api::ClientPool::etcd;
@@ -104,6 +107,8 @@ void Front::share_connections_with(Front& other) {
   other.context_.wide = context_.wide;
   other.context_.services[typeid(daemon::WorkerOrder)] = context_.service<daemon::WorkerOrder>();
   server_.share_connections_with(other.server_);
+  if (grpc_port_ && other.grpc_port_)
+    grpc_port_->server().share_connections_with(other.grpc_port_->server());
   if (etcd_server_) etcd_server_->share_connections_with(*other.etcd_server_);
 }
 
@@ -124,6 +129,7 @@ void Front::reconfigure(const std::shared_ptr<const daemon::ServerSettings>& set
     if (has_other_rules) hub_.end_waits();
     router_.reconfigure(options);
     server_.limit_connections_per_client(limits);
+    if (grpc_port_) grpc_port_->reconfigure(limits);
   });
 }
 
@@ -132,6 +138,7 @@ void Front::serve(std::vector<HttpSocket> sockets) {
     for (const HttpSocket& socket : sockets) {
       (socket.protocol == Protocol::etcd           ? *etcd_server_
        : socket.protocol == Protocol::etcd_metrics ? *probe_server_
+       : socket.protocol == Protocol::grpc         ? grpc_port_->server()
                                                    : server_)
           .serve(socket.descriptor, socket.tls);
     }
@@ -145,6 +152,7 @@ Task<void> Front::stop_here(Nanos grace) {
   if (context_.remote_locks) context_.remote_locks->stop();
   std::vector<Task<bool>> stops;
   stops.push_back(stop_server(&server_, grace));
+  if (grpc_port_) stops.push_back(stop_server(&*grpc_port_, grace));
   if (etcd_server_) stops.push_back(stop_server(&*etcd_server_, grace));
   if (probe_server_) stops.push_back(stop_server(&*probe_server_, grace));
   co_await run_together(&loop_, "stop serving", std::move(stops));

@@ -1,7 +1,7 @@
 #pragma once
 
-/// A front: one loop that serves HTTP, etcd's API and agents, with its own reader, watch hub and
-/// routers. Built and destroyed while its loop does not run; everything else on its loop.
+/// A front: one loop that serves HTTP, gRPC, etcd's API and agents, with its own reader, watch hub
+/// and routers. Built and destroyed while its loop does not run; everything else on its loop.
 
 #include <atomic>
 #include <memory>
@@ -12,6 +12,7 @@
 
 #include "agent/acl/default_token.h"
 #include "agent/http/event_cutoff.h"
+#include "agent/xds/port.h"
 #include "api/http/server.h"
 #include "api/rest/router.h"
 #include "api/rpc/lasting_calls.h"
@@ -54,6 +55,7 @@ struct FrontShared {
   api::RouterOptions router_options;
   api::HttpLimits limits;
   bool etcd_requires_tls;
+  bool has_grpc_port;
   Nanos leader_hold;  ///< A request for the leader waits so long for one.
   const agent::OwnTokens& tokens;
   agent::EventCutoff& event_cutoff;
@@ -117,6 +119,7 @@ class Front {
   agent::RecentEvents recent_events_;
   agent::DefaultToken default_token_;
   api::HttpServer server_;
+  std::optional<xds::Port> grpc_port_;
   // Only with an etcd port.
   std::optional<daemon::etcd::Port> etcd_port_;
   std::optional<api::HttpServer> etcd_server_;

@@ -180,6 +180,7 @@ void ServerRole::build_fronts(RoleParts& parts) {
                            std::move(parts.routes),
                            http_limits(config),
                            config.etcd_requires_tls,
+                           has_grpc_port(config),
                            config.replica.rpc_hold_timeout,
                            parts.tokens,
                            event_cutoff_,

@@ -1,0 +1,184 @@
+#include "agent/xds/discovery.h"
+
+#include <fmt/format.h>
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "agent/xds/subscriptions.h"
+#include "api/rest/token.h"
+#include "api/xds/stream.h"
+#include "base/core/printable.h"
+#include "base/run/clock.h"
+#include "base/run/log.h"
+#include "base/run/sharing/scheduler.h"
+
+namespace conclave::xds {
+namespace {
+
+constexpr std::size_t logged_rejection_bytes_max = 1'000;
+
+/// One stream's share of a gauge.
+class GaugeShare {
+ public:
+  explicit GaugeShare(Gauge& gauge) : gauge_(gauge) {}
+  ~GaugeShare() { set(false); }
+  GaugeShare(const GaugeShare&) = delete;
+  GaugeShare& operator=(const GaugeShare&) = delete;
+
+  void set(bool counts) {
+    if (std::exchange(counts_, counts) != counts) gauge_.set(gauge_.value() + (counts ? 1 : -1));
+  }
+
+ private:
+  Gauge& gauge_;
+  bool counts_ = false;
+};
+
+}  // namespace
+
+/// A stream from its first request on.
+class Discovery::Session {
+ public:
+  Session(Discovery& discovery, api::GrpcCall& call, api::xds::Client client)
+      : discovery_(discovery),
+        call_(call),
+        client_id_(std::move(client.id)),
+        stream_(client.is_java),
+        subscriptions_(discovery.watches_, call.exchange(), std::move(client.token),
+                       std::move(client.zone)),
+        rejecting_(discovery.rejecting_) {}
+
+  api::GrpcResult<void> take(const api::xds::DiscoveryRequest& request) {
+    const auto taken = stream_.take(request);
+    if (!taken) return std::unexpected(taken.error());
+    rejecting_.set(stream_.is_rejecting());
+    if (taken->rejected && request.error) note_rejection(*taken->rejected, request.error->message);
+    if (!taken->changes_names) return {};
+    return subscriptions_.follow(stream_.names(), stream_.has_wildcard());
+  }
+
+  /// Sends one response if one is due and the client has read enough. Returns whether it has.
+  api::GrpcResult<bool> respond() {
+    if (auto refusal = subscriptions_.refusal()) return std::unexpected(std::move(*refusal));
+    api::Exchange& exchange = call_.exchange();
+    if (!exchange.has_output_room()) {
+      exchange.join_output_line();
+      return false;
+    }
+    const bool was_over_limit = stream_.is_over_limit();
+    const auto update = stream_.next(subscriptions_);
+    if (!update) return std::unexpected(update.error());
+    if (stream_.is_over_limit() && !was_over_limit) {
+      discovery_.note_limit(exchange.request,
+                            fmt::format("its wildcard matches more than {} services, so it gets no "
+                                        "new clusters",
+                                        api::xds::wildcard_services_max));
+    }
+    if (const std::optional<api::xds::Update>& due = *update) {
+      call_.send_encoded(due->message);
+      discovery_.responses_.at(std::to_underlying(due->type))->add();
+    }
+    exchange.leave_output_line();
+    return update->has_value();
+  }
+
+ private:
+  void note_rejection(api::xds::ResourceType type, std::string_view message) {
+    discovery_.rejections_.at(std::to_underlying(type))->add();
+    const std::string text(message.substr(0, logged_rejection_bytes_max));
+    if (!discovery_.logged_.is_new(text, system_clock().boot_now())) return;
+    log_warn("xds", "A client rejected an update: type={} client={} node={} error={}",
+             api::xds::type_names.at(std::to_underlying(type)),
+             call_.exchange().request.client_address, in_quotes(client_id_), in_quotes(text));
+  }
+
+  Discovery& discovery_;
+  api::GrpcCall& call_;
+  const std::string client_id_;
+  api::xds::Stream stream_;
+  Subscriptions subscriptions_;
+  GaugeShare rejecting_;
+};
+
+Discovery::Discovery(Loop& loop, HttpApi& http, Limits limits, Metrics& metrics)
+    : loop_(loop),
+      limits_(limits),
+      watches_(std::make_shared<Watches>(loop, http, limits.watches_max, metrics)),
+      streams_(metrics.gauge("conclave.xds.streams", "Open xDS streams")),
+      rejecting_(metrics.gauge("conclave.xds.streams_rejecting",
+                               "xDS streams whose client has rejected its latest update")),
+      limits_reached_(
+          metrics.counter("conclave.xds.limits_reached", "xDS streams that exceeded a limit")) {
+  for (std::size_t type = 0; type < api::xds::type_names.size(); ++type) {
+    const std::vector<Label> labels = {{"type", std::string(api::xds::type_names.at(type))}};
+    responses_.at(type) = &metrics.counter("conclave.xds.responses", "xDS responses sent", labels);
+    rejections_.at(type) =
+        &metrics.counter("conclave.xds.nacks", "xDS responses that clients rejected", labels);
+  }
+}
+
+void Discovery::note_limit(const api::Request& request, std::string_view message) {
+  limits_reached_.add();
+  if (!logged_.is_new(std::string(message), system_clock().boot_now())) return;
+  log_warn("xds", "A client exceeded a limit: client={} error={}", request.client_address,
+           in_quotes(message));
+}
+
+Task<api::GrpcStatus> Discovery::serve(api::GrpcCall* call) {
+  api::GrpcStatus status;
+  if (streams_.value() < static_cast<double>(limits_.streams_max)) {
+    status = co_await run(call);
+  } else {
+    status = {api::GrpcCode::resource_exhausted,
+              fmt::format("there are already {} xDS streams here", limits_.streams_max)};
+  }
+  if (status.code == api::GrpcCode::resource_exhausted)
+    note_limit(call->exchange().request, status.message);
+  co_return status;
+}
+
+/// Each turn takes at most one request and sends at most one response.
+Task<api::GrpcStatus> Discovery::run(api::GrpcCall* call) {
+  api::Exchange& exchange = call->exchange();
+  exchange.note_lasting();
+  GaugeShare counted(streams_);
+  counted.set(true);
+  Scheduler& scheduler = Scheduler::of(loop_.executor());
+  const Flow flow = exchange.request.connection->flow();
+  std::optional<Session> session;
+  // Returns whether there may be more to do. Its locals stay out of the coroutine's lasting frame.
+  const auto step = [&]() -> api::GrpcResult<bool> {
+    const auto taken = call->take<api::xds::DiscoveryRequest>();
+    if (!taken) return std::unexpected(taken.error());
+    const std::optional<api::xds::DiscoveryRequest>& request = *taken;
+    if (request && !session) {
+      auto client = api::xds::client_of(request->node);
+      if (!client) return std::unexpected(client.error());
+      if (const auto token = api::token_of(exchange.request); !token.empty()) client->token = token;
+      session.emplace(*this, *call, std::move(*client));
+    }
+    if (!session) return false;
+    if (request) {
+      if (auto done = session->take(*request); !done) return std::unexpected(done.error());
+    }
+    const api::GrpcResult<bool> has_sent = session->respond();
+    return has_sent && call->has_request() ? true : has_sent;
+  };
+  for (;;) {
+    if (!scheduler.try_turn(flow)) co_await scheduler.await_turn(flow);
+    if (exchange.is_cancelled) co_return api::GrpcStatus{api::GrpcCode::cancelled};
+    if (exchange.is_stopping)
+      co_return api::GrpcStatus{api::GrpcCode::unavailable, "this node is stopping"};
+    const api::GrpcResult<bool> has_more = step();
+    if (!has_more) co_return has_more.error();
+    if (*has_more) continue;
+    if (call->is_drained() && !session) co_return api::GrpcStatus{};
+    if (const std::size_t bytes = call->bytes_to_reserve(); bytes != 0)
+      exchange.reserve_input(bytes);
+    co_await exchange.wait();
+  }
+}
+
+}  // namespace conclave::xds

@@ -1,0 +1,118 @@
+#include "agent/xds/port.h"
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <string_view>
+#include <utility>
+
+#include "agent/xds/logins.h"
+#include "api/grpc/call.h"
+#include "api/http2/server.h"
+#include "api/rest/respond.h"
+#include "base/run/clock.h"
+
+namespace conclave::xds {
+namespace {
+
+/// Room for the longest list of names, and for the node in which Envoy lists its extensions.
+constexpr std::size_t stream_request_bytes_max = 1 << 20;
+/// Such a request fits into a stream's first window.
+constexpr std::size_t unary_request_bytes_max =
+    api::Exchange::input_window_bytes - api::grpc_prefix_bytes;
+constexpr Nanos unary_request_timeout = std::chrono::seconds(30);
+/// Only a client that has stopped reading needs longer, and it must not delay a restart.
+constexpr Nanos port_drain_max = std::chrono::seconds(1);
+
+/// Some gRPC libraries open a connection for each target, so these count as blocking queries do.
+api::HttpLimits port_limits(api::HttpLimits limits) {
+  limits.client_pool = api::ClientPool::blocking;
+  limits.connections_per_client_max = limits.blocking_per_client_max;
+  return limits;
+}
+
+api::Response only_grpc() { return api::text_response(400, "This port serves only gRPC\n"); }
+
+/// The empty response names no feature of a mesh. consul-k8s then repeats this call instead of
+/// watching the servers.
+Task<api::GrpcStatus> list_dataplane_features(api::GrpcCall* call) {
+  call->send_encoded("");
+  co_return api::GrpcStatus{};
+}
+
+/// Returns false if the request of a unary call does not arrive.
+Task<bool> await_request(const api::GrpcCall* call) {
+  api::Exchange& exchange = call->exchange();
+  const Nanos deadline = system_clock().boot_now() + unary_request_timeout;
+  while (!call->has_request()) {
+    const Nanos left = deadline - system_clock().boot_now();
+    if (left <= Nanos{} || exchange.is_input_ended || exchange.is_cancelled) co_return false;
+    co_await exchange.wait(left);
+  }
+  co_return true;
+}
+
+}  // namespace
+
+struct Port::Method {
+  std::string_view path;
+  bool streams;
+  Task<api::GrpcStatus> (*serve)(Port& port, api::GrpcCall* call);
+};
+
+const Port::Method* Port::find_method(std::string_view path) {
+  static constexpr Method methods[] = {
+      {"/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources", true,
+       [](Port& port, api::GrpcCall* call) { return port.discovery_.serve(call); }},
+      {"/hashicorp.consul.acl.ACLService/Login", false,
+       [](Port& port, api::GrpcCall* call) { return log_in(&port.http_, call); }},
+      {"/hashicorp.consul.acl.ACLService/Logout", false,
+       [](Port& port, api::GrpcCall* call) { return log_out(&port.http_, call); }},
+      {"/hashicorp.consul.dataplane.DataplaneService/GetSupportedDataplaneFeatures", false,
+       [](Port&, api::GrpcCall* call) { return list_dataplane_features(call); }}};
+  const Method* const found = std::ranges::find(methods, path, &Method::path);
+  return found == std::end(methods) ? nullptr : found;
+}
+
+Port::Port(Loop& loop, HttpApi& http, const api::HttpLimits& http_limits, Limits limits,
+           Metrics& metrics)
+    : loop_(loop),
+      http_(http),
+      discovery_(loop, http, limits, metrics),
+      serve_(std::bind_front(&Port::serve, this)),
+      server_(loop, port_limits(http_limits), *this, metrics) {}
+
+void Port::reconfigure(const api::HttpLimits& http_limits) {
+  server_.limit_connections_per_client(port_limits(http_limits));
+}
+
+Task<void> Port::stop(Nanos grace) {
+  co_await server_.stop(std::min(grace, port_drain_max));
+  discovery_.stop();
+}
+
+Task<api::Response> Port::handle(api::Request) { co_return only_grpc(); }
+
+api::Response Port::body_too_large(const api::Request&, std::uint64_t) const { return only_grpc(); }
+
+std::unique_ptr<api::Multiplexer> Port::multiplex(api::Multiplexer::Peer peer) {
+  return api::make_http2_server(loop_, serve_, std::move(peer));
+}
+
+Task<void> Port::serve(std::shared_ptr<api::Exchange> exchange) {
+  if (!api::is_grpc(exchange->request))
+    co_return exchange->respond(400, "text/plain; charset=utf-8", body_of(only_grpc()));
+  const Method* const method = find_method(exchange->request.path);
+  const bool streams = method != nullptr && method->streams;
+  api::GrpcCall call(exchange, api::Encoding::protobuf, streams,
+                     streams ? stream_request_bytes_max : unary_request_bytes_max);
+  if (method == nullptr) {
+    call.finish({api::GrpcCode::unimplemented, "unknown method " + exchange->request.path});
+  } else if (!streams && !co_await await_request(&call)) {
+    call.finish({api::GrpcCode::invalid_argument, "the call has no request"});
+  } else {
+    call.finish(co_await method->serve(*this, &call));
+  }
+}
+
+}  // namespace conclave::xds

@@ -1,0 +1,209 @@
+#include "agent/xds/watch.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <string_view>
+
+#include "api/codec/reader.h"
+#include "api/http/body_stream.h"
+#include "api/http/target.h"
+#include "base/core/assert.h"
+#include "base/core/hash.h"
+#include "base/core/printable.h"
+#include "base/core/text.h"
+#include "base/run/clock.h"
+#include "base/run/log.h"
+#include "base/run/run_apart.h"
+
+namespace conclave::xds {
+namespace {
+
+/// A new default token applies after this time at the latest.
+constexpr std::string_view query_wait = "1m";
+/// The pause before the next query grows with the size of the response, so that a large service
+/// that changes all the time cannot occupy the node.
+constexpr Nanos query_pause_min = std::chrono::milliseconds(10);
+constexpr Nanos query_pause_per_byte = std::chrono::nanoseconds(250);
+/// The delay after a failure doubles between these limits, and up to as much is added to spread
+/// the queries.
+constexpr Nanos retry_delay_min = std::chrono::milliseconds(50);
+constexpr Nanos retry_delay_max = std::chrono::seconds(1);
+/// A longer response is decoded on a thread, because it would hold up the loop for milliseconds.
+constexpr std::size_t decoded_on_loop_bytes_max = 256 << 10;
+
+struct QueryResult {
+  std::vector<api::ServiceEntry> instances;
+  std::vector<std::string> services;
+};
+
+api::Request query_of(const Watch::Key& key, std::uint64_t index) {
+  std::string target = key.service.empty()
+                           ? "/v1/catalog/services"
+                           : "/v1/health/service/" + api::percent_encode_path(key.service);
+  if (index != 0) target += fmt::format("?index={}&wait={}", index, query_wait);
+  api::Request request = api::make_request(api::Method::get, "/");
+  CONCLAVE_ASSERT_WHY(api::parse_target(target, request), "the name is escaped");
+  request.set_header(api::xds::token_key, key.token);
+  return request;
+}
+
+/// Never 0, so that the next query blocks.
+std::uint64_t index_of(const api::Response& response) {
+  for (const api::Header& header : response.headers) {
+    if (equal_ignoring_case(header.name, "X-Consul-Index"))
+      return std::max<std::uint64_t>(parse_u64(header.value).value_or(0), 1);
+  }
+  return 1;
+}
+
+/// The API cannot be asked for a name such as "a//b", so no client can have found such a service.
+bool is_impossible_name(const Watch& watch, const api::Response& response) {
+  return !watch.key.service.empty() &&
+         (response.status == 301 || response.status == 400 || response.status == 404);
+}
+
+Result<QueryResult> decode_result(std::string_view body) {
+  CONCLAVE_TRY_ASSIGN(const api::JsonValue json, api::parse_json(body));
+  QueryResult result;
+  if (const auto* const services = json.if_object()) {
+    for (const auto& [name, tags] : *services) result.services.push_back(name);
+    std::ranges::sort(result.services);
+  } else if (const auto* const entries = json.if_array()) {
+    for (const api::JsonValue& given : *entries) {
+      api::ServiceEntry entry;
+      CONCLAVE_TRY(api::read_json(given, entry));
+      result.instances.push_back(api::xds::routing_part(std::move(entry)));
+    }
+  }
+  return result;
+}
+
+void wake_subscribers(const Watch& watch) {
+  for (api::Exchange* const subscriber : watch.subscribers) subscriber->wake();
+}
+
+void end_watch(Watch& watch) {
+  watch.is_over = true;
+  watch.parked = nullptr;
+  watch.timer.cancel();
+}
+
+}  // namespace
+
+Watches::Watches(Loop& loop, HttpApi& http, std::size_t watches_max, Metrics& metrics)
+    : loop_(loop),
+      http_(http),
+      watches_max_(watches_max),
+      count_(metrics.gauge("conclave.xds.watches", "Blocking queries that xDS streams share")) {}
+
+std::shared_ptr<Watch> Watches::subscribe(Watch::Key key, api::Exchange& subscriber) {
+  auto found = watches_.find(key);
+  if (found == watches_.end()) {
+    if (is_stopped_ || running_ >= watches_max_) return nullptr;
+    api::Request request = query_of(key, 0);
+    attribute_to(request, subscriber.request);
+    const auto watch = std::make_shared<Watch>(loop_, key);
+    found = watches_.emplace(std::move(key), watch).first;
+    count_.set(static_cast<double>(++running_));
+    loop_.spawn("xds watch", run(shared_from_this(), watch, std::move(request)));
+  }
+  found->second->subscribers.insert(&subscriber);
+  return found->second;
+}
+
+void Watches::unsubscribe(Watch& watch, api::Exchange& subscriber) {
+  watch.subscribers.erase(watch.subscribers.find(&subscriber));
+  if (!watch.subscribers.empty() || watch.is_over) return;
+  end_watch(watch);
+  watches_.erase(watch.key);
+}
+
+void Watches::stop() {
+  is_stopped_ = true;
+  for (const auto& [key, watch] : std::exchange(watches_, {})) end_watch(*watch);
+}
+
+Task<void> Watches::run(std::shared_ptr<Watches> self, std::shared_ptr<Watch> watch,
+                        api::Request request) {
+  co_await yield_turn(self->loop_);  // One request can begin thousands of watches.
+  Nanos retry_delay = retry_delay_min;
+  while (!watch->is_over) {
+    std::uint64_t index = 0;
+    {
+      const api::Response response = co_await self->ask(watch.get(), std::move(request));
+      if (watch->is_over) break;
+      if (co_await self->take_response(watch.get(), &response)) {
+        index = index_of(response);
+        retry_delay = retry_delay_min;
+        watch->timer.expires_after(response.status != 200
+                                       ? Nanos(std::chrono::minutes(1))
+                                       : query_pause_min +
+                                             query_pause_per_byte * std::ssize(body_of(response)));
+      } else {
+        const auto spread = static_cast<Nanos::rep>(hash64(watch->key.service) >> 1);
+        watch->timer.expires_after(retry_delay + Nanos(spread % retry_delay.count()));
+        retry_delay = std::min(2 * retry_delay, retry_delay_max);
+      }
+    }
+    if (!watch->is_over) co_await watch->timer.async_wait(as_result);
+    request = query_of(watch->key, index);
+  }
+  self->count_.set(static_cast<double>(--self->running_));
+}
+
+/// The response means nothing if the watch is over.
+Task<api::Response> Watches::ask(Watch* watch, api::Request request) {
+  api::Response response = co_await http_.handle(std::move(request));
+  while (response.parked != nullptr && !watch->is_over) {
+    const auto due = std::make_shared<std::optional<api::Response>>();
+    watch->parked = std::move(response.parked);
+    watch->parked->start([due, watch](api::Response answered) {
+      *due = std::move(answered);
+      watch->timer.cancel();
+    });
+    while (!*due && !watch->is_over) {
+      watch->timer.expires_after(std::chrono::hours(1));
+      co_await watch->timer.async_wait(as_result);
+    }
+    watch->parked = nullptr;
+    if (std::optional<api::Response>& answered = *due) response = std::move(*answered);
+  }
+  if (watch->is_over) co_return api::Response();
+  co_return co_await api::whole_response(std::move(response));
+}
+
+Task<bool> Watches::take_response(Watch* watch, const api::Response* response) {
+  Result<QueryResult> result = fail(ErrorCode::unavailable, "");
+  const std::string_view body = body_of(*response);
+  if (is_impossible_name(*watch, *response)) {
+    result = QueryResult();
+  } else if (response->status == 200 && body.size() <= decoded_on_loop_bytes_max) {
+    result = decode_result(body);
+  } else if (response->status == 200) {
+    result = co_await run_apart<Result<QueryResult>>(loop_, std::bind_front(decode_result, body));
+  }
+  const bool was_current = std::exchange(watch->is_current, result.has_value());
+  watch->refusal = response->status == 403 ? std::optional(status_of(*response)) : std::nullopt;
+  if (watch->refusal) wake_subscribers(*watch);
+  if (!result && !watch->refusal) {
+    const std::string why(response->status == 200 ? result.error().message : body);
+    if (logged_.is_new(why, system_clock().boot_now()))
+      log_warn("xds", "Clients get no updates while queries fail: error={}", in_quotes(why));
+  }
+  if (!result) co_return false;
+  const bool has_changed =
+      watch->services == nullptr || *watch->services != result->services ||
+      !std::ranges::equal(watch->instances, result->instances, api::xds::is_same_entry);
+  if (has_changed) {
+    watch->instances = std::move(result->instances);
+    watch->services = std::make_shared<const std::vector<std::string>>(std::move(result->services));
+    watch->changed_at = ++changes_;
+  }
+  if (has_changed || !was_current) wake_subscribers(*watch);
+  co_return true;
+}
+
+}  // namespace conclave::xds

@@ -1,0 +1,50 @@
+#pragma once
+
+/// Opens the gRPC ports. Releases up to 0.3.0 ignored their settings, so nothing here may prevent
+/// the start: the ports are opened after all others, and one that fails is tried again. The gauge
+/// conclave.grpc.unavailable lists those that serve no client, and `doctor` reads it. Main thread.
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/jobs/runner.h"
+#include "cli/agent/config/agent_config.h"
+#include "cli/agent/process/listeners.h"
+#include "cli/agent/process/security/tls_part.h"
+
+namespace conclave::cli {
+
+class GrpcListeners {
+ public:
+  using Serve = std::function<void(std::vector<HttpSocket>)>;
+
+  /// The references outlive this object.
+  GrpcListeners(const AgentConfig& config, const TlsPart& tls, JobRunner& jobs, Serve serve);
+
+  /// Opens nothing from now on.
+  void stop() { job_.stop(); }
+
+ private:
+  struct Address {
+    std::string host;  ///< An IP address or unix:///path.
+    bool has_tls = false;
+    std::optional<Listeners> opened = {};
+    std::string logged_error = {};
+  };
+
+  static std::vector<Address> addresses_of(const AgentConfig& config);
+  void open_missing();
+  /// Returns the reason for the gauge if the address serves no client.
+  std::optional<std::string> open(Address& address);
+
+  const AgentConfig& config_;
+  const TlsPart& tls_;
+  Metrics& metrics_;
+  const Serve serve_;
+  std::vector<Address> addresses_;
+  Job& job_;
+};
+
+}  // namespace conclave::cli
