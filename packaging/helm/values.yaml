@@ -96,6 +96,12 @@ zookeeper:
     secretName: ""
     clientCertificates: false
 
+# xDS and the calls of consul-k8s, on servers and agents: with TLS on port 8503.
+grpc:
+  enabled: false
+  # Also without TLS, on port 8502. Tokens then cross the network in the clear.
+  plaintext: false
+
 # Links to other datacenters, and a Service for port 8302.
 federation:
   enabled: false

@@ -8,10 +8,9 @@ client_addr: 0.0.0.0
 ports:
   http: -1
   https: 8501
-  {{- if eq $role "server" }}
-  {{- range $name, $port := include "conclave.protocolPorts" $root | fromYaml }}
+  {{- $ports := ternary "conclave.protocolPorts" "conclave.grpcPorts" (eq $role "server") }}
+  {{- range $name, $port := include $ports $root | fromYaml }}
   {{ replace "-" "_" $name }}: {{ $port }}
-  {{- end }}
   {{- end }}
 {{- with include "conclave.otherPrimary" $root }}
 primary_datacenter: {{ quote . }}
@@ -29,6 +28,9 @@ tls:
   # A certificate in the defaults would turn TLS on for the etcd port.
   defaults: {ca_file: /consul/tls/ca.crt, verify_outgoing: true}
   https: { {{ $own }} }
+  {{- if ($root.Values.grpc).enabled }}
+  grpc: { {{ $own }} }
+  {{- end }}
   internal_rpc: {verify_incoming: true, verify_server_hostname: true, {{ $own }} }
   {{- else }}
   defaults: {ca_file: /consul/tls/ca.crt, verify_outgoing: true, {{ $own }} }
@@ -139,9 +141,10 @@ containers:
       - {name: join, containerPort: 8301}
       {{- if $isServer }}
       - {name: wan, containerPort: 8302}
-      {{- range $name, $port := include "conclave.protocolPorts" $root | fromYaml }}
-      - {name: {{ $name }}, containerPort: {{ $port }}}
       {{- end }}
+      {{- $ports := ternary "conclave.protocolPorts" "conclave.grpcPorts" $isServer }}
+      {{- range $name, $port := include $ports $root | fromYaml }}
+      - {name: {{ $name }}, containerPort: {{ $port }}}
       {{- end }}
     {{- /*
     A server is ready while it votes and is up to date, which paces rolling updates and evictions.

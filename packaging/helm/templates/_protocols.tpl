@@ -5,6 +5,7 @@ values, so all templates allow for their absence.
 
 {{/* Maps the name of each port for clients that is turned on to its number. */}}
 {{- define "conclave.protocolPorts" -}}
+{{- include "conclave.grpcPorts" . }}
 {{- $zookeeper := .Values.zookeeper | default dict }}
 {{- if (.Values.etcd).enabled }}
 etcd: 2379
@@ -17,6 +18,16 @@ zookeeper: 2181
 {{- end }}
 {{- if ($zookeeper.tls).enabled }}
 zookeeper-tls: 2281
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Like protocolPorts, for the ports that agents have too. */}}
+{{- define "conclave.grpcPorts" -}}
+{{- if (.Values.grpc).enabled }}
+grpc-tls: 8503
+{{- if .Values.grpc.plaintext }}
+grpc: 8502
 {{- end }}
 {{- end }}
 {{- end }}

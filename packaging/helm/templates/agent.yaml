@@ -27,4 +27,7 @@ spec:
     {{- include "conclave.selector" $agent | nindent 4 }}
   ports:
     {{- include "conclave.clientPorts" . | nindent 4 }}
+    {{- range $name, $port := include "conclave.grpcPorts" . | fromYaml }}
+    - {name: {{ $name }}, port: {{ $port }}, targetPort: {{ $name }}}
+    {{- end }}
 {{- end }}

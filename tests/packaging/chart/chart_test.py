@@ -53,6 +53,20 @@ class Chart(unittest.TestCase):
         self.assertEqual(ingress["rules"][0]["http"]["paths"][0]["backend"],
                          {"service": {"name": "conclave", "port": {"name": "https"}}})
 
+    def test_servers_and_agents_have_the_grpc_ports_with_a_certificate(self):
+        # With these values of etcd, the servers' certificate is not in tls.defaults.
+        objects = render({"agent": {"enabled": True}, "grpc": {"enabled": True, "plaintext": True},
+                          "etcd": {"enabled": True, "tls": {"enabled": False}}})
+        for role, kind, service in (("server", "StatefulSet", "conclave"),
+                                    ("agent", "DaemonSet", "conclave-agent")):
+            config = json.loads(objects[f"ConfigMap/conclave-{role}"]["data"]["chart.json"])
+            self.assertEqual((config["ports"]["grpc"], config["ports"]["grpc_tls"]), (8502, 8503))
+            self.assertIn("cert_file", config["tls"].get("grpc", config["tls"]["defaults"]))
+            self.assertIn({"name": "grpc-tls", "containerPort": 8503},
+                          pod_specs(objects)[kind]["containers"][0]["ports"])
+            self.assertIn({"name": "grpc-tls", "port": 8503, "targetPort": "grpc-tls"},
+                          objects[f"Service/{service}"]["spec"]["ports"])
+
     def test_labels_reach_every_object_and_replace_no_selector(self):
         objects = render(ALL)
         for name, one in objects.items():
