@@ -33,7 +33,7 @@ TIME = r"\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d{4}|[+-]\d\d:\d
 
 # Replacements applied to the recording before the comparison.
 INSTEAD = [
-    (r"runs: grpc, ", "runs: ", "there is no gRPC"),
+    (r"runs: grpc, ", "runs: ", "-dev does not turn the gRPC port on"),
     (r"C = US, .*, O = HashiCorp Inc., ", "", "the authority is the user's, not HashiCorp's"),
     (r"CN = Consul Agent CA", "CN = Conclave Agent CA", "the name of the program that made it"),
     (r"failed: (?:failed to parse settings.json: )?1 error occurred:\n\t\* (.*)\n\n\n",
@@ -50,7 +50,7 @@ ACCEPTED = [
     ('*"ca_file": "dc1-server-consul-0-key.pem"*', "agent", "names the file, shows none of it"),
     ('*"key_file": "consul-agent-ca-key.pem"*', "agent", "names the files"),
     ('{"ports": {"https": 70000}}', "stderr", "says which ports there are"),
-    ('*"grpc*', "*", "there is no gRPC, and a warning says so"),
+    ('*"grpc*', "*", "only ports.grpc_tls has TLS, and tls.grpc never prevents a start"),
     ('*"unknown"*', "stderr", "suggests a known key"),
     ('*"verify_incoming": "yes"*', "stderr", "in our words"),
     ('{"tls_min_version": "ssl3"}', "stderr", "names the key that was set"),

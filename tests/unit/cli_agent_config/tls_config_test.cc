@@ -28,6 +28,7 @@ TEST(TlsConfig, is_off_by_default) {
 TEST(TlsConfig, a_mistake_in_the_grpc_settings_closes_that_port_with_a_warning) {
   for (const char* text :
        {"ports { grpc = 70000 }", "ports { grpc_tls = -2 }",
+        "ports { grpc = 1 } tls { grpc { verify_incoming = true } }",
         R"(ports { grpc = 1 } addresses { grpc = "host.invalid" })",
         R"(ports { grpc = 1, grpc_tls = 1 } tls { grpc { tls_min_version = "x" } })"}) {
     const auto config = load(text);

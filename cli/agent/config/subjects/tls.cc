@@ -298,6 +298,15 @@ Result<void> fill_auto_encrypt(const Settings& settings, AgentConfig& config) {
 
 /// Releases have ignored tls.grpc, so a mistake in it closes the port but does not stop the agent.
 void settle_grpc_tls(Settings& settings, AgentConfig& config) {
+  // Up to 1.13, Consul served TLS on ports.grpc. Such a configuration must not get plaintext.
+  const bool asks_for_tls = settings.is_given("tls.grpc.cert_file") ||
+                            settings.boolean("tls.grpc.verify_incoming").value_or(false) ||
+                            config.grpc_uses_auto_cert;
+  if (asks_for_tls && config.ports.grpc > 0 && config.ports.grpc_tls <= 0) {
+    settings.ignore("ports.grpc", "tls.grpc asks for TLS, which only ports.grpc_tls has");
+    config.ports.grpc = -1;
+    config.grpc_addresses.clear();
+  }
   if (config.ports.grpc > 0 && config.ports.https > 0 && config.https_tls.verify) {
     settings.warn(
         "ports.grpc serves the catalog without the client certificates that HTTPS requires: use "
