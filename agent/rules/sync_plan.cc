@@ -134,16 +134,17 @@ std::vector<SyncOperation> plan(const LocalImage& local, std::size_t most) {
     if (is_full()) return operations;
     operations.push_back(registration(local, id));
   }
-  for (const auto& [id, token] : local.removed_checks) {
-    if (is_full()) return operations;
-    operations.push_back({Kind::deregister_check, id, {}, token});
-  }
   for (const std::string& id : local.unsynced_checks) {
     if (is_full()) return operations;
     const LocalCheck& check = local.checks.at(id);
     if (!is_carried(local, check)) {
       operations.push_back({Kind::register_check, id, {}, check.token});
     }
+  }
+  // After the new checks, because an instance without any check counts as passing.
+  for (const auto& [id, token] : local.removed_checks) {
+    if (is_full()) return operations;
+    operations.push_back({Kind::deregister_check, id, {}, token});
   }
   if (!local.node_in_sync && !is_full()) operations.push_back({Kind::node, {}, {}, {}});
   return operations;

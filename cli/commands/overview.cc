@@ -17,6 +17,7 @@ constexpr OverviewLine everyday_commands[] = {
     {"agent", "Run an agent or a server"},
     {"members", "List the members of the cluster"},
     {"services", "Register and deregister services"},
+    {"run", "Run a process as a service, and drain it before it stops"},
     {"catalog", "List nodes and services"},
     {"kv", "Read and write keys; show and undo their history"},
     {"lock", "Run a command while holding a lock"},

@@ -48,6 +48,7 @@ conclave_process_test(NAME cluster_prepared_query SCRIPT prepared_query_test.py)
 conclave_process_test(NAME cluster_primitives_agent SCRIPT locks/primitives_agent_test.py COST 200)
 conclave_process_test(NAME cluster_operator_scripts SCRIPT commands/operator_scripts_test.py)
 conclave_process_test(NAME cluster_queue_command SCRIPT commands/queue_command_test.py)
+conclave_process_test(NAME cluster_run_command SCRIPT commands/run_command_test.py)
 conclave_process_test(NAME cluster_queued_locks SCRIPT locks/queued_locks_test.py)
 conclave_process_test(NAME cluster_quorum_encrypt SCRIPT quorum/quorum_encrypt_test.py)
 conclave_process_test(NAME cluster_quorum_failover SCRIPT quorum/quorum_failover_test.py

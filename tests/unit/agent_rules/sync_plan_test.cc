@@ -94,6 +94,13 @@ TEST_F(SyncPlan, trap_20_removes_services_and_checks_that_only_the_catalog_has) 
                                                 {Kind::deregister_check, "stray", {}, ""}}));
 }
 
+TEST_F(SyncPlan, adds_a_new_check_before_it_removes_the_one_that_it_replaces) {
+  catalog.checks.erase("web-ttl");
+  catalog.checks["old"] = check("old", "web");
+  EXPECT_EQ(full(), (std::vector<SyncOperation>{{Kind::register_check, "web-ttl", {}, ""},
+                                                {Kind::deregister_check, "old", {}, ""}}));
+}
+
 TEST_F(SyncPlan, leaves_the_service_consul_and_serf_health_to_the_leader) {
   catalog.services["consul"] = service("consul");
   catalog.checks["serfHealth"] = check("serfHealth");

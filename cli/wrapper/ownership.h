@@ -1,0 +1,43 @@
+#pragma once
+
+/// Which wrapper an instance belongs to. Each run of a wrapper gives its TTL check a new ID, and
+/// its registration replaces all other checks of the instance. So a new wrapper never inherits a
+/// passing status or a maintenance, and an old wrapper's heartbeats never reach its successor.
+/// Pure.
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "api/model/agent_service.h"
+#include "api/model/catalog.h"
+#include "cli/wrapper/wrapper_options.h"
+
+namespace conclave::cli {
+
+/// The instance with its TTL check, which is critical. `run` is unique to this run of the wrapper.
+api::ServiceDefinition wrapped_service(const WrapperOptions& options, std::string_view run);
+
+/// The reason for the maintenance that the wrapper with this check enables.
+std::string drain_reason(std::string_view check_id);
+
+enum class Owner : std::uint8_t { no_wrapper, this_wrapper, other_wrapper };
+
+struct Ownership {
+  Owner owner = Owner::no_wrapper;
+  /// The instance is in this wrapper's maintenance. If it has another owner, that owner registered
+  /// just before this wrapper enabled the maintenance.
+  bool has_our_maintenance = false;
+
+  friend bool operator==(const Ownership&, const Ownership&) = default;
+};
+
+/// `checks` are those of the instance; none if it is not registered.
+Ownership ownership_of(std::span<const api::HealthCheck> checks, std::string_view check_id);
+
+/// Whether the catalog sends no traffic to the wrapper with this check. `checks` may include those
+/// of other nodes, which can have instances with the same ID.
+bool is_withdrawn(std::span<const api::HealthCheck> checks, std::string_view check_id);
+
+}  // namespace conclave::cli

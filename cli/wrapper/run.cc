@@ -1,0 +1,234 @@
+// `conclave run`: starts a process, checks it, and drains it before it stops.
+
+#include <fmt/format.h>
+
+#include <array>
+#include <boost/asio/signal_set.hpp>
+#include <chrono>
+#include <csignal>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "agent/checks/probes.h"
+#include "base/core/printable.h"
+#include "base/core/text.h"
+#include "base/net/wildcard.h"
+#include "base/run/clock.h"
+#include "base/run/random.h"
+#include "base/run/watchdog.h"
+#include "cli/commands/child_command.h"
+#include "cli/commands/command.h"
+#include "cli/wrapper/own_address.h"
+#include "cli/wrapper/registration.h"
+#include "cli/wrapper/wrapper_options.h"
+
+namespace conclave::cli {
+namespace {
+
+/// The longest time between checks until the process is first ready.
+constexpr Nanos startup_check_interval = std::chrono::milliseconds(250);
+/// The longest wait for the deregistration, which delays a supervisor's restart during an outage.
+constexpr Nanos deregistration_wait_max = std::chrono::seconds(3);
+/// Signals within this time count as one: timeout(1) signals both its child and its group.
+constexpr Nanos repeated_signal_time = std::chrono::milliseconds(100);
+constexpr std::uint64_t probe_output_max = 1024;
+constexpr std::size_t run_id_bytes = 6;
+
+class Wrapper {
+ public:
+  Wrapper(Terminal& terminal, const AgentClient& client, const WrapperOptions& options)
+      : terminal_(terminal),
+        options_(options),
+        registration_(loop_, terminal, client,
+                      wrapped_service(options, encode_hex(random_bytes(run_id_bytes))), changed_,
+                      [this](std::string_view sentence) { say(sentence); }) {
+    add_signals(signals_, std::array{SIGINT, SIGTERM});
+    add_signals(signals_, forwarded_signals);
+  }
+
+  /// Returns how the process ended. Requires: start() has succeeded.
+  Result<ProcessResult> supervise() {
+    registration_.start();
+    loop_.spawn("signals", take_signals());
+    loop_.spawn("check", keep_checking());
+    loop_.spawn("run", serve_and_stop());
+    loop_.run();
+    return child_.result();
+  }
+
+  Result<void> start(std::vector<int> descriptors) {
+    // If this process is killed, an orphan would keep the port from its successor.
+    CONCLAVE_TRY_ASSIGN(Watchdog watchdog, Watchdog::start(Nanos::max(), options_.grace));
+    CONCLAVE_TRY(child_.start({.argv = options_.argv,
+                               .input = std::nullopt,
+                               .capture_output = false,
+                               .descriptors = std::move(descriptors),
+                               .announce_to = watchdog.leash()}));
+    watchdog_.emplace(std::move(watchdog));
+    return {};
+  }
+
+  bool was_interrupted() const { return first_signal_ == SIGINT; }
+
+ private:
+  static Nanos now() { return system_clock().boot_now(); }
+
+  void say(std::string_view sentence) {
+    // One write, so that the line is not mixed with the output of the process.
+    terminal_.err << fmt::format("conclave run: {}\n", printable(sentence)) << std::flush;
+  }
+
+  /// Returns false if `timeout` passed first.
+  template <class Holds>
+  Task<bool> wait_until(Holds holds, Nanos timeout) {
+    const Nanos deadline = now() + timeout;
+    while (!holds() && now() < deadline) co_await changed_.wait_for(deadline - now());
+    co_return holds();
+  }
+
+  Task<void> serve_and_stop() {
+    while (child_.runs() && stop_requests_ == 0) co_await changed_.wait_for(server_wait_max);
+    if (child_.runs()) co_await drain();
+    if (child_.runs()) co_await end_process();
+    co_await deregister();
+    // A process that exited by itself may have left children behind.
+    co_await end_process();
+    loop_.stop();
+  }
+
+  Task<void> drain() {
+    registration_.withdraw();
+    if (!registration_.was_offered()) co_return;
+    const auto is_cut_short = [this] { return !child_.runs() || stop_requests_ > 1; };
+    const auto is_over = [&] { return is_cut_short() || registration_.is_withdrawn(); };
+    if (!co_await wait_until(is_over, options_.catalog_timeout)) {
+      say(fmt::format("The catalog did not show the maintenance within {}.",
+                      format_duration(options_.catalog_timeout)));
+    }
+    if (is_cut_short()) co_return;
+    say(fmt::format("Draining for {}. Another signal stops the process now.",
+                    format_duration(options_.drain)));
+    co_await wait_until(is_cut_short, options_.drain);
+  }
+
+  Task<void> end_process() {
+    is_ending_ = true;
+    const int number = options_.stop_signal.value_or(first_signal_);
+    if (!co_await child_.end(options_.grace, number)) say("The process had to be killed.");
+  }
+
+  Task<void> deregister() {
+    registration_.remove();
+    const auto is_over = [this, before = stop_requests_] {
+      return registration_.is_removed() || stop_requests_ > before;
+    };
+    co_await wait_until(is_over, deregistration_wait_max);
+    if (!registration_.is_removed()) {
+      say(fmt::format("The deregistration of {} was not confirmed.", options_.service.id));
+    }
+  }
+
+  Task<void> take_signals() {
+    for (Nanos quiet_until{};;) {
+      const auto [error, number] = co_await signals_.async_wait(as_result);
+      if (error) co_return;
+      if (number != SIGINT && number != SIGTERM) {
+        child_.send_signal(number);
+      } else if (now() >= quiet_until) {
+        quiet_until = now() + repeated_signal_time;
+        if (stop_requests_++ == 0) first_signal_ = number;
+        if (is_ending_) child_.shorten_grace(now());
+        changed_.notify_all();
+      }
+    }
+  }
+
+  Task<void> keep_checking() {
+    const auto check = std::make_shared<const api::CheckDefinition>(options_.probe);
+    // The certificate of our own process is for its public name, not for the address checked.
+    TlsOptions tls_options{.verify = false};
+    if (!check->grpc.empty()) tls_options.protocols = {"h2"};
+    const auto tls = std::make_shared<TlsContext>(std::move(tls_options));
+    std::optional<agent::CheckStatus> known;  // None until the process is first ready.
+    for (;;) {
+      agent::CheckResult result = co_await probe(check, tls);
+      if (!child_.runs() || is_ending_) co_return;
+      const bool is_starting = !known && result.status == agent::CheckStatus::critical;
+      if (!is_starting && std::exchange(known, result.status) != result.status) {
+        say(result.status == agent::CheckStatus::passing
+                ? "The check is passing."
+                : fmt::format("The check is {}: {}", status_text(result.status), result.output));
+      }
+      registration_.set_health(std::move(result));
+      co_await sleep_for(
+          loop_, is_starting ? std::min(check->interval, startup_check_interval) : check->interval);
+    }
+  }
+
+  Task<agent::CheckResult> probe(std::shared_ptr<const api::CheckDefinition> check,
+                                 std::shared_ptr<TlsContext> tls) {
+    if (!check->http.empty())
+      co_return co_await agent::probe_http(loop_, check, probe_output_max, tls);
+    if (!check->grpc.empty())
+      co_return co_await agent::probe_grpc(loop_, *check, probe_output_max, tls);
+    if (!check->tcp.empty()) co_return co_await agent::probe_tcp(loop_, check, tls);
+    co_return agent::CheckResult{agent::CheckStatus::passing, "The process is running."};
+  }
+
+  Loop loop_{"run"};
+  Terminal& terminal_;
+  const WrapperOptions& options_;
+  Condition changed_{loop_};
+  ChildCommand child_{loop_, changed_};
+  Registration registration_;
+  std::optional<Watchdog> watchdog_;
+  boost::asio::signal_set signals_{loop_.context()};
+  int stop_requests_ = 0;  ///< SIGINT and SIGTERM received so far.
+  int first_signal_ = SIGTERM;
+  bool is_ending_ = false;  ///< The process has been sent its stop signal.
+};
+
+Result<int> run_wrapper(const Invocation& call) {
+  const WrapperHost host{this_host_name(), loopback_address(), is_own_address};
+  CONCLAVE_TRY_ASSIGN(const WrapperOptions options,
+                      read_wrapper_options(call.flags, call.command_line, host));
+  const CommandLine command{options.argv, true, inheritable_descriptors()};
+  Wrapper wrapper(call.terminal, call.client(), options);
+  if (const Result<void> started = wrapper.start(command.descriptors); !started) {
+    return complain(call.terminal, printable(started.error().message),
+                    command.exit_code_for(started.error()));
+  }
+  CONCLAVE_TRY_ASSIGN(const ProcessResult result, wrapper.supervise());
+  if (wrapper.was_interrupted() && result.signal == SIGINT) {
+    // A calling shell aborts its script only if this process dies of the signal.
+    std::signal(SIGINT, SIG_DFL);
+    std::raise(SIGINT);
+  }
+  return result.exit_code;
+}
+
+const DeclaredCommand wrapper_command({
+    .name = "run",
+    .summary = "Run a process as an instance of a service, and drain it before it stops",
+    .synopsis = "-service NAME [flags] -- COMMAND...",
+    .help = R"(
+  Starts COMMAND, without a shell, and registers it. The instance gets traffic while its check
+  passes. An outage of the cluster never stops or delays the process.
+
+  On SIGTERM or Ctrl-C, the instance goes into maintenance. Once the catalog shows that and -drain
+  has passed, the process is stopped and deregistered. A second signal stops it at once, and a
+  signal while it stops kills it. SIGHUP, SIGQUIT, SIGUSR1 and SIGUSR2 are passed on.
+
+  The exit code is that of the process; 125 for a bad flag, 126 or 127 if COMMAND cannot be run.
+
+      $ conclave run -service web -port 8080 -check-http /health -drain 10s -- ./server
+      $ conclave run -service api -port grpc=9000 -port metrics=9100 -check-grpc -- ./api)",
+    .flags = wrapper_flags(),
+    .arguments = {.min = 1, .max = any_number, .too_few = "Missing COMMAND\n\n{usage}"},
+    .failure_code = child_not_run,
+    .run = run_wrapper,
+});
+
+}  // namespace
+}  // namespace conclave::cli

@@ -1,0 +1,47 @@
+#pragma once
+
+/// What the flags of `conclave run` mean. Pure.
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/model/agent_check.h"
+#include "api/model/agent_service.h"
+#include "base/core/duration.h"
+#include "base/core/result.h"
+#include "cli/commands/flags.h"
+
+namespace conclave::cli {
+
+struct WrapperOptions {
+  std::vector<std::string> argv;
+  /// Without checks. The address is "" unless -address is given.
+  api::ServiceDefinition service;
+  /// The check that the wrapper runs itself, with interval and timeout. It has no target if the
+  /// instance is healthy for as long as the process runs.
+  api::CheckDefinition probe;
+  Nanos ttl{};
+  Nanos deregister_after{};  ///< 0 = never.
+  Nanos catalog_timeout{};
+  Nanos drain{};
+  Nanos grace{};
+  std::optional<int> stop_signal;  ///< nullopt = the signal that the wrapper received.
+};
+
+/// The host on which the wrapper runs.
+struct WrapperHost {
+  std::string name;
+  std::string loopback;  ///< Its loopback address.
+  std::function<bool(const std::string& address)> has_address;
+};
+
+std::vector<FlagSpec> wrapper_flags();
+
+/// `command_line` has the words that `flags` were parsed from. Each error names its flag.
+Result<WrapperOptions> read_wrapper_options(const ParsedFlags& flags,
+                                            const std::vector<std::string>& command_line,
+                                            const WrapperHost& host);
+
+}  // namespace conclave::cli

@@ -1,0 +1,3 @@
+conclave_test(NAME unit_cli_wrapper LABEL unit
+  SOURCES ownership_test.cc wrapper_options_test.cc
+  DEPS cli_wrapper)
