@@ -4,6 +4,7 @@
 #include "api/codec/writer.h"
 #include "api/formats/msgpack/fields.h"
 #include "api/model/acl.h"
+#include "api/model/agent_check.h"
 #include "api/model/autopilot.h"
 #include "api/model/catalog.h"
 #include "api/model/coordinate.h"
@@ -101,6 +102,8 @@ class RowDecoder {
         return service_json(key, row);
       case Table::checks:
         return row_json<api::HealthCheck>(row);
+      case Table::check_definitions:
+        return definition_json(row);
       case Table::sessions:
         return row_json<api::Session>(row);
       case Table::queries:
@@ -134,6 +137,11 @@ class RowDecoder {
   }
 
  private:
+  /// Leaves out the target, the headers and the body, which may hold credentials.
+  static Result<std::string> definition_json(std::string_view row) {
+    CONCLAVE_TRY_ASSIGN(const auto check, api::decode_record<api::CheckDefinition>(row));
+    return api::to_json(api::StringMap{{"CheckID", check.id}, {"ServiceID", check.service_id}});
+  }
   Result<std::string> node_json(std::string_view row) {
     CONCLAVE_TRY_ASSIGN(const auto node, api::decode_record<api::Node>(row));
     nodes_[daemon::name_key(daemon::Table::services, node.node)] = node.node;

@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "api/model/agent_check.h"
+#include "api/model/agentless.h"
 #include "api/model/autopilot.h"
 #include "api/model/record.h"
 #include "api/zookeeper/path.h"
@@ -44,6 +46,7 @@ Keys targets(const QueryRef& row) { return {query_key(row.id)}; }
 Keys targets(const NodeRef& row) { return {node_key(row.node)}; }
 Keys targets(const ServiceRef& row) { return {service_key(row.node, row.id)}; }
 Keys targets(const CheckRef& row) { return {check_key(row.node, row.id)}; }
+Keys targets(const api::CheckDefinition& row) { return {check_key(api::agentless_node, row.id)}; }
 Keys targets(const AclTokenRef& row) { return {acl_token_key(row.id)}; }
 Keys targets(const LockRequestRef& row) { return {lock_request_key(row.fence)}; }
 Keys targets(const HoldRef& row) { return {lock_request_key(row.fence)}; }
@@ -88,6 +91,7 @@ constexpr Reference references[] = {
     {Table::checks_by_service, targets_of<CheckRef>},
     {Table::checks_by_name, targets_of<CheckRef>},
     {Table::checks_by_status, targets_of<CheckRef>},
+    {Table::check_definitions, targets_of<api::CheckDefinition>},
     {Table::acl_secrets, targets_of<AclTokenRef>},
     {Table::acl_token_ends, targets_of<AclTokenRef>},
     {Table::acl_policy_names, target_of_name<acl_policy_key>},

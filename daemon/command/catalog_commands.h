@@ -8,15 +8,30 @@
 #include <string>
 #include <vector>
 
+#include "api/model/agent_check.h"
 #include "api/model/catalog.h"
 #include "api/model/coordinate.h"
 #include "api/model/event.h"
 #include "api/model/field.h"
 #include "api/model/kv.h"
 #include "api/model/prepared_query.h"
+#include "daemon/command/feature_level.h"
 #include "daemon/command/operation.h"
 
 namespace conclave::daemon {
+
+/// What a registration on the node `agentless` has besides its rows. Since discovery_level.
+struct AgentlessRegistration {
+  std::vector<api::CheckDefinition> definitions;  ///< Of the registration's checks; no tokens.
+  bool replaces_checks = false;                   ///< The instance's other checks are removed.
+
+  friend bool operator==(const AgentlessRegistration&, const AgentlessRegistration&) = default;
+  static constexpr auto fields() {
+    using A = AgentlessRegistration;
+    return api::FieldTable{api::field(1, "Definitions", &A::definitions),
+                           api::field(2, "ReplacesChecks", &A::replaces_checks)};
+  }
+};
 
 /// Atomically registers a node, optionally one service, and any number of checks.
 struct Register {
@@ -30,13 +45,16 @@ struct Register {
   bool skip_node_update = false;
   std::optional<api::NodeService> service;
   std::vector<api::HealthCheck> checks;
+  /// If set, apply() creates the node `agentless` if necessary, and known checks keep their status.
+  std::optional<AgentlessRegistration> agentless = {};
 
   friend bool operator==(const Register&, const Register&) = default;
   static constexpr auto fields() {
     using api::field;
     return api::FieldTable{
         field(1, "Node", &Register::node), field(2, "SkipNodeUpdate", &Register::skip_node_update),
-        field(3, "Service", &Register::service), field(4, "Checks", &Register::checks)};
+        field(3, "Service", &Register::service), field(4, "Checks", &Register::checks),
+        field(5, "Agentless", &Register::agentless)};
   }
 };
 
@@ -58,6 +76,45 @@ struct Deregister {
     return api::FieldTable{field(1, "Node", &Deregister::node),
                            field(2, "ServiceID", &Deregister::service_id),
                            field(3, "CheckID", &Deregister::check_id)};
+  }
+};
+
+/// What the leader has found out about a check that the cluster runs.
+struct CheckReport {
+  std::string node;
+  std::string check_id;
+  std::uint64_t version = 0;  ///< The definition_version() that was run (check_definitions.h).
+  std::string status;
+  std::string output;
+  bool deregisters = false;  ///< Instead of a result: remove the instance if it is still critical.
+
+  friend bool operator==(const CheckReport&, const CheckReport&) = default;
+  static constexpr auto fields() {
+    using api::field;
+    using R = CheckReport;
+    return api::FieldTable{
+        field(1, "Node", &R::node),       field(2, "CheckID", &R::check_id),
+        field(3, "Version", &R::version), field(4, "Status", &R::status),
+        field(5, "Output", &R::output),   field(6, "Deregisters", &R::deregisters)};
+  }
+};
+
+/// A command holds at most this many reports.
+inline constexpr std::size_t check_reports_max = 128;
+
+/// Applies each report whose check still has the same definition, so a late one creates nothing.
+/// Outcome::done is false if some reports must be proposed again.
+struct ReportChecks {
+  static constexpr std::uint32_t record_tag = 42;
+  static constexpr std::uint64_t feature_level = discovery_level;
+  static constexpr CommandMetrics metrics = {};
+  bool adds_to_state() const { return true; }
+
+  std::vector<CheckReport> reports;
+
+  friend bool operator==(const ReportChecks&, const ReportChecks&) = default;
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Reports", &ReportChecks::reports)};
   }
 };
 

@@ -53,6 +53,9 @@ std::uint64_t feature_level_of(const CommandBody& body) {
         if constexpr (std::same_as<T, RenewLock>) {
           if (command.confirms != 0) level = release_0_3_level;
         }
+        if constexpr (std::same_as<T, Register>) {
+          if (command.agentless) return discovery_level;
+        }
         if constexpr (std::same_as<T, TakeTask>) {
           if (command.is_waiting) level = release_0_3_level;
         }

@@ -44,14 +44,16 @@ namespace conclave::daemon {
 /// Alternatives larger than the frequent ones are boxed: a command is in every coroutine frame
 /// between the handler that makes it and the log, and malloc caches no frames of more than 1,032
 /// bytes.
-using CommandVariant = std::variant<
-    KvOp, Txn, Boxed<SessionCreate>, SessionEnd, Boxed<Register>, Deregister, Boxed<MemberUpdate>,
-    ReapTombstones, ContinueJob, ReapLockDelays, SetFeatureLevel, Boxed<SetAutopilot>,
-    Boxed<FireEvent>, Restore, Boxed<WriteQuery>, UpdateCoordinates, Boxed<SetCaRoot>,
-    Boxed<WriteAcl>, Boxed<SetSecurity>, Boxed<TakeLock>, ReleaseLock, RenewLock, EndOverdue,
-    Boxed<SetHistory>, Boxed<PutTask>, TakeTask, ChangeTask, OpenConnectionLease, Boxed<BeginRun>,
-    EndRun, ForgetRuns, PurgeHistory, TrimHistory, Boxed<EtcdCommand>, Boxed<SetFederation>,
-    Boxed<ChangeMirror>, Boxed<ZkCommand>, Boxed<ChangeBackups>, Boxed<ChangeVerification>>;
+using CommandVariant =
+    std::variant<KvOp, Txn, Boxed<SessionCreate>, SessionEnd, Boxed<Register>, Deregister,
+                 Boxed<MemberUpdate>, ReapTombstones, ContinueJob, ReapLockDelays, SetFeatureLevel,
+                 Boxed<SetAutopilot>, Boxed<FireEvent>, Restore, Boxed<WriteQuery>,
+                 UpdateCoordinates, Boxed<SetCaRoot>, Boxed<WriteAcl>, Boxed<SetSecurity>,
+                 Boxed<TakeLock>, ReleaseLock, RenewLock, EndOverdue, Boxed<SetHistory>,
+                 Boxed<PutTask>, TakeTask, ChangeTask, OpenConnectionLease, Boxed<BeginRun>, EndRun,
+                 ForgetRuns, PurgeHistory, TrimHistory, Boxed<EtcdCommand>, Boxed<SetFederation>,
+                 Boxed<ChangeMirror>, Boxed<ZkCommand>, Boxed<ChangeBackups>,
+                 Boxed<ChangeVerification>, ReportChecks>;
 
 /// The variant, with its copy, move, destruction and comparison compiled once: for this many
 /// alternatives they are thousands of functions.

@@ -12,6 +12,7 @@
 #include "daemon/members/leader_duties.h"
 #include "daemon/members/quorum/quorum_guard.h"
 #include "daemon/replica/call_leader.h"
+#include "daemon/tables/agentless/check_definitions.h"
 #include "daemon/tables/members.h"
 #include "raft/core/configuration.h"
 
@@ -47,6 +48,12 @@ Task<Result<void>> LeaderDuties::admit(JoinRequest request) {
 Task<Result<void>> LeaderDuties::admit_in_turn(JoinRequest request) {
   const NodeInfo& card = request.card;
   if (auto same = check_same_cluster(parts_.card(), card); !same) co_return same;
+  // The agent's sync would remove every service of that node.
+  if (is_named_agentless(card.node.node) && has_agentless_node(parts_.reader.open().rows())) {
+    co_return fail(ErrorCode::exists, Reason::node_name_taken,
+                   "Node name agentless is reserved for services without an agent: node " +
+                       card.node.id + " must use a different name");
+  }
   ClusterFacts facts = cluster_facts(card);
   if (card.node.id != parts_.card().node.id && is_contested(card, facts)) {
     facts = co_await look_around(card, std::move(facts));

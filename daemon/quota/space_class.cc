@@ -42,6 +42,8 @@ class Classifier {
       for (const CatalogOp& op : txn->catalog_ops) add_catalog_op(op);
     } else if (const auto* registration = body_as<Register>(body)) {
       add_registration(*registration);
+    } else if (body_as<ReportChecks>(body) != nullptr) {
+      add(SpaceClass::health);
     } else if (const auto* session = body_as<SessionCreate>(body)) {
       add_if_small(*session);
     } else if (const auto* lock = body_as<TakeLock>(body)) {
@@ -108,7 +110,7 @@ class Classifier {
     const bool adds_service =
         service && !find_service(rows_, node, service->id.empty() ? service->service : service->id);
     const auto is_news = [&](const api::HealthCheck& check) { return changes_status(node, check); };
-    if (!adds_service && std::ranges::any_of(command.checks, is_news))
+    if (!adds_service && !command.agentless && std::ranges::any_of(command.checks, is_news))
       return add(SpaceClass::health);
     add_if_small(command);
   }

@@ -137,6 +137,7 @@ class Changes {
 
   /// Not audited: heartbeats, and commands that servers propose on their own.
   void note(const UpdateCoordinates&) {}
+  void note(const ReportChecks&) {}
   void note(const MemberUpdate&) {}
   void note(const SetFederation&) {}
   void note(const ChangeMirror&) {}

@@ -18,6 +18,8 @@ struct RequestOptions {
   /// use the default mode.
   Nanos discovery_max_stale{};
   bool translates_addresses = false;  ///< translate_wan_addrs
+  bool agentless_services = false;
+  bool external_checks = false;
 };
 
 }  // namespace conclave::daemon

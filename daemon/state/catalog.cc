@@ -6,6 +6,7 @@
 
 #include "base/core/text.h"
 #include "base/core/uuid.h"
+#include "daemon/state/agentless.h"
 #include "daemon/state/check.h"
 #include "daemon/state/commands.h"
 #include "daemon/state/node.h"
@@ -60,6 +61,7 @@ namespace {
 
 /// Returns why not, or "".
 std::string register_all(Step& step, Register command) {
+  if (command.agentless) return register_agentless(step, std::move(command));
   if (std::string error = node_objection(command); !error.empty()) return error;
   const auto known = find_node(step.rows(), command.node.node);
   if (!known || !command.skip_node_update) {
@@ -73,6 +75,7 @@ std::string register_all(Step& step, Register command) {
   for (api::HealthCheck& check : command.checks) {
     if (std::string error = complete_check(check, node); !error.empty()) return error;
     if (std::string error = ensure_check(step, check); !error.empty()) return error;
+    renew_external_ttl(step, check);
   }
   return {};
 }

@@ -52,6 +52,14 @@ struct ChangeSet {
   };
   std::vector<SessionBegan> sessions_began;
   std::vector<std::string> sessions_ended;
+  /// Checks whose row or definition has changed or is gone, for daemon/agentless.
+  struct Check {
+    std::string node;
+    std::string id;
+    bool is_renewed = false;  ///< It was registered, so its TTL begins again.
+  };
+  std::vector<Check> checks;
+  std::vector<std::string> nodes;  ///< Those that were written, or became or ceased to be members.
   /// A snapshot took the place of the state.
   bool is_restore() const { return !topics.empty() && topics.front().kind == TopicKind::restore; }
   bool removed_keys = false;       ///< There are new tombstones to be reaped one day.

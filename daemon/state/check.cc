@@ -7,6 +7,7 @@
 #include "base/core/text.h"
 #include "daemon/state/node.h"
 #include "daemon/state/service.h"
+#include "daemon/tables/agentless/check_definitions.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/services.h"
 
@@ -54,6 +55,7 @@ void touch_checks(Step& step, const api::HealthCheck& check) {
   step.meta().checks_index = step.revision();
   step.touch(TopicKind::checks);
   step.bump_node(check.node);
+  step.check_changed(check.node, check.check_id);
 }
 
 }  // namespace
@@ -98,6 +100,10 @@ std::string ensure_check(Step& step, const api::HealthCheck& wanted) {
 void erase_check(Step& step, const api::HealthCheck& check) {
   for (const std::string& key : check_index_keys(check)) step.erase_index(key);
   step.erase_object(TopicKind::checks, check.node, check_key(check.node, check.check_id));
+  if (is_named_agentless(check.node)) {
+    const std::string definition = check_definition_key(check.check_id);
+    if (step.rows().get(definition)) step.erase(definition);
+  }
   touch_checks(step, check);
   bump_former_services(step, check);
 }

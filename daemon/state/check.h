@@ -14,7 +14,7 @@ namespace conclave::daemon {
 /// that depend on it: that is left in step.pending(). Returns why not, or "".
 std::string ensure_check(Step& step, const api::HealthCheck& wanted);
 
-/// Removes a check; the caller ends the sessions that depend on it.
+/// Removes a check with its definition; the caller ends the sessions that depend on it.
 void erase_check(Step& step, const api::HealthCheck& check);
 
 }  // namespace conclave::daemon

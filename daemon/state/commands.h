@@ -29,6 +29,9 @@ Outcome apply(const Register& command, const ApplyTime& time, Rows& rows, Change
 /// Succeeds even if nothing matches.
 Outcome apply(const Deregister& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
+/// agentless.cc
+Outcome apply(const ReportChecks& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
+
 /// Writes or removes a member; an identical write is a no-op. Ignores the command's `since` and
 /// `since_time_ms`, which are set when the status changes, and its `modify_index`, which is set on
 /// any change. member.cc

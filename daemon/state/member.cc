@@ -46,6 +46,7 @@ Outcome apply(const MemberUpdate& command, const ApplyTime& time, Rows& rows, Ch
     step.erase_object(TopicKind::members, before->name, member_key(name));
     touch_members(step);
   }
+  if (command.remove == before.has_value()) step.node_changed(name);
   outcome.done = true;
   return step.finish(std::move(outcome), changes);
 }

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "api/model/agentless.h"
 #include "base/core/text.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/key.h"
@@ -33,6 +34,13 @@ std::string name_conflict(const Step& step, const api::Node& wanted,
          holder->address + ")";
 }
 
+/// Whether the write would change or rename the cluster's own node.
+bool is_reserved(Step& step, const std::optional<api::Node>& holder,
+                 const std::optional<api::Node>& known) {
+  const auto is_own = [](const auto& node) { return node && node->id == api::agentless_node_id; };
+  return step.meta().feature_level >= discovery_level && (is_own(holder) || is_own(known));
+}
+
 void touch_nodes(Step& step, const std::string& node) {
   step.meta().nodes_index = step.revision();
   step.touch(TopicKind::nodes);
@@ -54,6 +62,8 @@ std::string ensure_node(Step& step, const api::Node& wanted) {
   node.modify_index = holder ? holder->modify_index : step.revision();
   if (node.id.empty() && holder) node.id = holder->id;
   if (holder && node == *holder) return {};
+  if (is_reserved(step, holder, known))
+    return "Node \"agentless\" is reserved for services without an agent";
 
   node.modify_index = step.revision();
   if (holder && !holder->id.empty() && !equal_ignoring_case(holder->id, node.id)) {
@@ -66,6 +76,7 @@ std::string ensure_node(Step& step, const api::Node& wanted) {
         {.kind = RemovalKind::node, .name = known->node, .begun = step.revision()});
   }
   touch_nodes(step, node.node);
+  step.node_changed(node.node);
   bump_services_of_node(step, node.node);
   return {};
 }

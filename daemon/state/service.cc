@@ -30,7 +30,8 @@ void leave_name(Step& step, const std::string& node, const api::NodeService& ser
 /// A check with its change and its indexes takes about as long as this many services of a node.
 constexpr std::size_t dependent_rows_per_check = 8;
 
-/// Whether a job is removing the instance of `work`, or its node.
+}  // namespace
+
 bool is_being_removed(const ReadRows& rows, const Removal& work) {
   const auto removes_it = [&](const Removal& removal) {
     const bool is_of_instance =
@@ -45,8 +46,6 @@ bool is_being_removed(const ReadRows& rows, const Removal& work) {
   });
   return is_found;
 }
-
-}  // namespace
 
 void bump_or_end_service(Step& step, const std::string& service) {
   bool has_instances = false;

@@ -15,6 +15,9 @@ void ensure_service(Step& step, const std::string& node, const api::NodeService&
 /// Continues with a RemovalKind::service_checks.
 void update_checks(Step& step, Removal work);
 
+/// Whether a job is removing the instance of `work`, or its node.
+bool is_being_removed(const ReadRows& rows, const Removal& work);
+
 /// Raises the index of a service that may have lost its last instance.
 void bump_or_end_service(Step& step, const std::string& service);
 

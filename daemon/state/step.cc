@@ -33,6 +33,8 @@ void append(ChangeSet& to, ChangeSet from) {
   move_all(to.topics, from.topics);
   move_all(to.sessions_began, from.sessions_began);
   move_all(to.sessions_ended, from.sessions_ended);
+  move_all(to.checks, from.checks);
+  move_all(to.nodes, from.nodes);
   move_all(to.zookeeper, from.zookeeper);
   to.removed_keys |= from.removed_keys;
   to.armed_lock_delays |= from.armed_lock_delays;
@@ -210,6 +212,15 @@ void Step::session_began(const api::Session& session) {
 }
 
 void Step::session_ended(const std::string& id) { changes_.sessions_ended.push_back(id); }
+
+void Step::check_changed(std::string_view node, const std::string& id) {
+  changes_.checks.push_back({std::string(node), id});
+}
+
+void Step::check_renewed(std::string_view node, const std::string& id) {
+  changes_.checks.push_back({std::string(node), id, true});
+  changed_ = true;
+}
 
 void Step::expect_deadline(std::uint64_t at_ms) {
   changes_.deadline_ms = earlier(changes_.deadline_ms, at_ms);

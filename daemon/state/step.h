@@ -78,6 +78,10 @@ class Step {
   void node_extinct(std::string_view node);
   void session_began(const api::Session& session);
   void session_ended(const std::string& id);
+  void check_changed(std::string_view node, const std::string& id);
+  /// Counts as a change, because only changes reach the leader's timers.
+  void check_renewed(std::string_view node, const std::string& id);
+  void node_changed(const std::string& node) { changes_.nodes.push_back(node); }
   void removed_key() { changes_.removed_keys = true; }
   void armed_lock_delay() { changes_.armed_lock_delays = true; }
   /// Something ends or begins by itself at that cluster time (overdue.h).

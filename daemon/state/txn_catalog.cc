@@ -5,6 +5,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/printable.h"
+#include "daemon/state/agentless.h"
 #include "daemon/state/check.h"
 #include "daemon/state/kv.h"
 #include "daemon/state/node.h"
@@ -89,6 +90,7 @@ struct CheckOp {
     if (!known) return missing_node;
     api::HealthCheck check = wanted;
     if (std::string error = complete_check(check, known->node); !error.empty()) return error;
+    renew_external_ttl(step, check);
     return ensure_check(step, check);
   }
   Removal removal(const api::HealthCheck& found, std::uint64_t begun) const {

@@ -61,6 +61,7 @@ namespace conclave::daemon {
   TABLE(0x36, checks_by_name,      "Index",                 scan,  kept,    CheckRef)             \
   TABLE(0x37, checks_by_status,    "Index",                 scan,  kept,    CheckRef)             \
   TABLE(0x38, coordinates,         "CoordinateBatchUpdate", scan,  stamped, api::NodeCoordinate)  \
+  TABLE(0x39, check_definitions,   "CheckDefinition",       scan,  kept,    api::CheckDefinition) \
   TABLE(0x40, members,             "Member",                scan,  present, api::Member)          \
   TABLE(0x41, events,              "UserEvent",             scan,  kept,    api::UserEvent)       \
   TABLE(0x50, service_indexes,     "Index",                 scan,  stamped, IndexRow)             \

@@ -113,7 +113,7 @@ class CommandRules {
   Result<void> check(const Register& command) {
     const api::Node& node = command.node;
     if (command.service) CONCLAVE_TRY(write(Resource::service, command.service->service));
-    CONCLAVE_TRY(check_node(node, command.skip_node_update));
+    if (!command.agentless) CONCLAVE_TRY(check_node(node, command.skip_node_update));
     if (command.service) CONCLAVE_TRY(check_replaced(node.node, *command.service));
     for (const api::HealthCheck& one : command.checks) {
       const bool is_of_service = command.service && !one.service_id.empty() &&
@@ -167,6 +167,7 @@ class CommandRules {
   Result<void> check(const ChangeVerification&) { return write(Resource::operator_); }
 
   Result<void> check(const MemberUpdate&) { return not_for_requesters(); }
+  Result<void> check(const ReportChecks&) { return not_for_requesters(); }
   Result<void> check(const SetFederation&) { return not_for_requesters(); }
   Result<void> check(const ChangeMirror&) { return not_for_requesters(); }
   Result<void> check(const ReapTombstones&) { return not_for_requesters(); }

@@ -16,6 +16,7 @@
 #include "api/model/verification.h"
 #include "daemon/request/authorization/value_permissions.h"
 #include "daemon/tables/acl.h"
+#include "daemon/tables/agentless/check_definitions.h"
 #include "daemon/tables/changes.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/consul_records.h"
@@ -79,6 +80,7 @@ struct RowRules {
 
   // Internal rows, never visible to reads.
   bool may_see(Stored<LockDelay>) const { return false; }
+  bool may_see(Stored<api::CheckDefinition>) const { return false; }
   bool may_see(Stored<ChangeRow>) const { return false; }
   bool may_see(Stored<KeyVersionRow>) const { return false; }
   bool may_see(Stored<CatalogVersion>) const { return false; }

@@ -9,6 +9,7 @@
 #include "base/core/text.h"
 #include "daemon/state/etcd/compares.h"
 #include "daemon/state/zookeeper/cost.h"
+#include "daemon/tables/agentless/check_definitions.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/etcd/versions.h"
 #include "daemon/tables/federation.h"
@@ -121,6 +122,7 @@ class Estimate {
   }
   void change_check(const std::string& node, const std::string& id, bool ends_sessions) {
     replace(check_key(node, id), catalog_object_rows);
+    if (is_named_agentless(node)) replace(check_definition_key(id), 2);
     const auto before = has_room() ? find_check(rows_, node, id) : std::nullopt;
     if (before && before->service_id.empty()) raise_services(node);
     if (!ends_sessions) return;
@@ -181,6 +183,19 @@ class Estimate {
     if (!command.skip_node_update || !rows_.get(node_key(node))) put_node(command.node);
     if (command.service) add(0, 2 * command.checks.size() * put_service(node, *command.service));
     for (const api::HealthCheck& check : command.checks) put_check(node, check);
+  }
+  void of(const ReportChecks& command) {
+    add_fields(0);
+    for (const CheckReport& report : command.reports) {
+      const auto check =
+          has_room() ? find_check(rows_, report.node, report.check_id) : std::nullopt;
+      if (!check) continue;
+      replace(node_key(report.node), 1);
+      add_each(table_key(Table::jobs), 1, 1);
+      if (report.deregisters) change_service(report.node, check->service_id, 0);
+      change_check(report.node, report.check_id, report.status == "critical");
+      replace(service_key(report.node, check->service_id), 0);
+    }
   }
   void of(const Deregister& command) {
     if (!command.service_id.empty()) return change_service(command.node, command.service_id, 0);

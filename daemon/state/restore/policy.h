@@ -42,7 +42,7 @@ constexpr TablePolicy policy_of(Table table) {
       return {TableContent::data};
     case nodes: case node_ids: case services: case services_by_name: case checks:
     case checks_by_service: case checks_by_name: case checks_by_status: case coordinates:
-    case service_indexes: case node_indexes:
+    case check_definitions: case service_indexes: case node_indexes:
       return {TableContent::live};
     case acl_tokens: case acl_secrets: case acl_token_ends: case acl_policies:
     case acl_policy_names: case acl_roles: case acl_role_names: case acl_auth_methods:

@@ -5,6 +5,7 @@
 #include <type_traits>
 
 #include "api/model/acl.h"
+#include "api/model/agent_check.h"
 #include "api/model/autopilot.h"
 #include "api/model/backup.h"
 #include "api/model/ca_root.h"

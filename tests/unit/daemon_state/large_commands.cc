@@ -4,6 +4,8 @@
 #include <utility>
 #include <variant>
 
+#include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/checks.h"
 #include "tests/unit/daemon_state/large_state.h"
 
 namespace conclave::daemon::large {
@@ -99,9 +101,37 @@ class Generators {
       add(Register{.node = node, .skip_node_update = true, .service = renamed_service()});
       add(Register{.node = node, .skip_node_update = true, .checks = {{.check_id = "gate"}}});
     }
+    for (const std::size_t count : {std::size_t{0}, up_to(64), std::size_t{64}}) {
+      Register command{
+          .node = {.node = "agentless"}, .skip_node_update = true, .service = renamed_service()};
+      AgentlessRegistration& own = command.agentless.emplace();
+      own.replaces_checks = true;
+      for (std::size_t i = 1; i <= count; ++i) {
+        command.checks.push_back({.check_id = numbered("r", i), .service_id = "s0"});
+        own.definitions.push_back({.id = numbered("r", i), .body = text(8192)});
+      }
+      add(std::move(command));
+    }
+  }
+  void add_reports(const char* node, std::size_t count, bool deregisters) {
+    ReportChecks command;
+    for (std::size_t i = 0; i < count; ++i) {
+      const auto check = find_check(state_.rows, node, numbered("r", i)).value();
+      command.reports.push_back({node, check.check_id,
+                                 definition_version(state_.rows, check).value(), "warning",
+                                 text(4096), deregisters});
+    }
+    add(std::move(command));
+  }
+  void generate(Kind<ReportChecks>) {
+    for (const char* node : {"agentless", "outside"}) {
+      for (const std::size_t count : {std::size_t{1}, up_to(64), check_reports_max}) {
+        for (const bool deregisters : {false, true}) add_reports(node, count, deregisters);
+      }
+    }
   }
   void generate(Kind<Deregister>) {
-    for (const char* node : {"wide", "deep", "busy", "tiny"}) {
+    for (const char* node : {"wide", "deep", "busy", "tiny", "agentless"}) {
       add(Deregister{.node = node});
       add(Deregister{.node = node, .service_id = "s0"});
       add(Deregister{.node = node, .check_id = "gate"});

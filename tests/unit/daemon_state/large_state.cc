@@ -66,11 +66,30 @@ class Builder {
                        .behavior = behavior,
                        .node_checks = {"gate"}}});
   }
+  /// The cluster runs the checks "r<n>" of the nodes "agentless" and "outside".
+  void add_checks_to_run() {
+    add_node("outside", 200, 100);
+    Register outside{
+        .node = {.node = "outside", .address = "10.0.0.1", .meta = {{"external-node", "true"}}}};
+    for (std::size_t i = 0; i < check_reports_max; ++i) {
+      const std::string id = numbered("r", i);
+      outside.checks.push_back({.check_id = id,
+                                .service_id = i % 2 == 0 ? numbered("s", i) : "",
+                                .definition = {.tcp = "db:1"}});
+      run(Register{.node = {.node = "agentless"},
+                   .service = api::NodeService{.service = numbered("s", i)},
+                   .checks = {{.check_id = id, .service_id = numbered("s", i)}},
+                   .agentless = AgentlessRegistration{
+                       {{.id = id, .body = std::string(i == 0 ? 256 << 10 : 10, 'b')}}}});
+    }
+    run(std::move(outside));
+  }
   void add_catalog() {
     add_node("wide", about(command_rows_max + 200), 0);
     add_node("deep", 1, about(2000));
     add_node("busy", 2, 2);
     add_node("tiny", 2, 2);
+    add_checks_to_run();
     for (std::size_t i = about(900); i > 0; --i) add_session(numbered("b", i), "busy", "release");
     for (const char* id : {"many", "heavy", "waiting", "ended"}) add_session(id, "busy", "delete");
     add_session("single", "tiny", "release");

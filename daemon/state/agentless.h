@@ -1,0 +1,24 @@
+#pragma once
+
+/// Services without an agent, and the checks that the cluster runs, as parts of a command.
+
+#include <cstddef>
+#include <string>
+
+#include "api/model/catalog.h"
+#include "daemon/command/command.h"
+#include "daemon/state/step.h"
+
+namespace conclave::daemon {
+
+/// A registration is refused if it would leave its instance with more checks than this.
+inline constexpr std::size_t agentless_checks_max = 64;
+
+/// Carries out a registration that has Register::agentless. Returns why not, or "".
+std::string register_agentless(Step& step, Register command);
+
+/// A client has registered the check, perhaps unchanged. If the cluster times it, its TTL begins
+/// again.
+void renew_external_ttl(Step& step, const api::HealthCheck& check);
+
+}  // namespace conclave::daemon
