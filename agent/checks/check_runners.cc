@@ -19,12 +19,12 @@ constexpr Nanos alias_interval = std::chrono::minutes(1);
 constexpr Nanos remote_alias_interval = std::chrono::seconds(10);
 constexpr std::string_view expired_output = "TTL expired";
 
+}  // namespace
+
 Thresholds thresholds_of(const api::CheckDefinition& check) {
   return {check.success_before_passing, check.failures_before_warning,
           check.failures_before_critical};
 }
-
-}  // namespace
 
 /// Runs an alias check of this node, whenever the local state changes.
 class CheckRunners::AliasRunner : public std::enable_shared_from_this<AliasRunner> {
@@ -86,6 +86,10 @@ void CheckRunners::check_registered(const api::CheckDefinition& check) {
     --counts_[check_type(*existing->second.definition)];
   }
   ++counts_[check_type(check)];
+  {
+    const std::scoped_lock lock(ids_mutex_);
+    ids_.insert(check.id);
+  }
   Entry& entry = entries_[check.id];
   entry = {std::make_shared<const api::CheckDefinition>(check), {}};
   start(entry);
@@ -97,6 +101,13 @@ void CheckRunners::check_removed(const std::string& id) {
   stop(entry->second);
   --counts_[check_type(*entry->second.definition)];
   entries_.erase(entry);
+  const std::scoped_lock lock(ids_mutex_);
+  ids_.erase(id);
+}
+
+bool CheckRunners::has_check(const std::string& id) const {
+  const std::scoped_lock lock(ids_mutex_);
+  return ids_.contains(id);
 }
 
 Publish CheckRunners::publisher(const std::string& id) {
@@ -126,6 +137,34 @@ CheckRunners::Definition CheckRunners::with_server_name(Definition check) const 
   return named;
 }
 
+Probe CheckRunners::network_probe(const Definition& check) {
+  const std::uint64_t limit =
+      output_limit(check->output_max_size, local_.options().output_bytes_max);
+  switch (check_type(*check)) {
+    case CheckType::http:
+      return [this, check, limit] {
+        return probe_http(loop_, with_server_name(check), limit, tls_of(*check, false),
+                          local_.options().check_redirects_same_host);
+      };
+    case CheckType::tcp:
+      return [this, check] {
+        return probe_tcp(loop_, with_server_name(check), tls_of(*check, false));
+      };
+    case CheckType::udp:
+      return [this, check] { return probe_udp(loop_, *check); };
+    case CheckType::grpc:
+      return [this, check, limit] {
+        return probe_grpc(loop_, *with_server_name(check), limit, tls_of(*check, true));
+      };
+    case CheckType::h2ping:
+      return [this, check] {
+        return probe_h2ping(loop_, *with_server_name(check), tls_of(*check, true));
+      };
+    default:
+      return nullptr;
+  }
+}
+
 void CheckRunners::start(Entry& entry) {
   const std::shared_ptr<const api::CheckDefinition> check = entry.definition;
   const std::uint64_t limit =
@@ -134,37 +173,11 @@ void CheckRunners::start(Entry& entry) {
     case CheckType::ttl:
       return start_ttl(entry);
     case CheckType::http:
-      return start_periodic(
-          entry,
-          [this, check, limit] {
-            return probe_http(loop_, with_server_name(check), limit, tls_of(*check, false),
-                              local_.options().check_redirects_same_host);
-          },
-          check->interval);
     case CheckType::tcp:
-      return start_periodic(
-          entry,
-          [this, check] {
-            return probe_tcp(loop_, with_server_name(check), tls_of(*check, false));
-          },
-          check->interval);
     case CheckType::udp:
-      return start_periodic(
-          entry, [this, check] { return probe_udp(loop_, *check); }, check->interval);
     case CheckType::grpc:
-      return start_periodic(
-          entry,
-          [this, check, limit] {
-            return probe_grpc(loop_, *with_server_name(check), limit, tls_of(*check, true));
-          },
-          check->interval);
     case CheckType::h2ping:
-      return start_periodic(
-          entry,
-          [this, check] {
-            return probe_h2ping(loop_, *with_server_name(check), tls_of(*check, true));
-          },
-          check->interval);
+      return start_periodic(entry, network_probe(check), check->interval);
     case CheckType::os_service:
       return start_periodic(
           entry, [this, check] { return probe_os_service(loop_, *check); }, check->interval);

@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 
@@ -28,6 +30,8 @@ struct AgentTls {
   std::string server_name;  ///< For checks without a TLSServerName.
 };
 
+Thresholds thresholds_of(const api::CheckDefinition& check);
+
 class CheckRunners final : public CheckObserver {
  public:
   /// Becomes the observer of `local`, which must outlive it. `lookup` is for alias checks of other
@@ -41,6 +45,12 @@ class CheckRunners final : public CheckObserver {
   /// `failed`, `CheckID "<id>" does not have associated TTL`, for one of another type. Cuts long
   /// output.
   Result<void> report(const std::string& id, CheckStatus status, std::string output);
+
+  /// Whether the local state has a check of that ID. Any thread.
+  bool has_check(const std::string& id) const;
+
+  /// Returns the probe of an HTTP, TCP, UDP, gRPC or H2PING check; nullptr for other types.
+  Probe network_probe(const std::shared_ptr<const api::CheckDefinition>& check);
 
   /// For all later probes. nullopt: the system's CAs, and no client certificate.
   void use_tls(std::optional<AgentTls> tls);
@@ -90,6 +100,8 @@ class CheckRunners final : public CheckObserver {
   /// By TLSSkipVerify and HTTP/2. Shared by all checks, so that CA certificates are loaded once.
   std::map<std::pair<bool, bool>, std::shared_ptr<TlsContext>> tls_contexts_;
   std::map<std::string, Entry> entries_;
+  mutable std::mutex ids_mutex_;
+  std::set<std::string> ids_;                ///< Those of entries_, also after stop().
   std::map<CheckType, std::size_t> counts_;  ///< Number of entries of each type.
   Nanos restored_delay_{};                   ///< Until the first run of the next restored check.
   bool stopped_ = false;

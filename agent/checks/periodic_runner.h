@@ -29,6 +29,8 @@ class PeriodicRunner : public std::enable_shared_from_this<PeriodicRunner> {
   };
   PeriodicRunner(Loop& loop, Times times, Thresholds thresholds, Probe probe, Publish publish);
 
+  /// Counts the thresholds from this status. Otherwise the first result takes effect at once.
+  void assume(CheckStatus status) { damper_.judge(status); }
   void start();
   /// A running probe is not interrupted, but its result is dropped.
   void stop();

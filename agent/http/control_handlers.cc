@@ -5,6 +5,7 @@
 
 #include "agent/http/handlers.h"
 #include "agent/http/parameters.h"
+#include "agent/http/registries.h"
 #include "api/codec/reader.h"
 #include "api/http/reason_header.h"
 #include "api/model/field.h"
@@ -28,14 +29,10 @@ Task<api::Response> set_maintenance(AgentContext* context, CallerRequest request
                                     std::string service_id) {
   const Result<bool> enable = enable_parameter(request);
   if (!enable) co_return api::error_response(enable.error());
-  LocalState& local = context->local;
   const std::string reason(request.parameter("reason").value_or(""));
-  const Result<void> done =
-      *enable ? local.enable_maintenance(service_id, reason, token_to_store(*context, request))
-              : local.disable_maintenance(service_id);
-  if (!done) co_return api::error_response(done.error());
-  co_await context->syncer.push();
-  co_return api::empty_response();
+  Registries registries(*context, request);
+  Registry& registry = registries.of_service(service_id);
+  co_return response_to(co_await registry.set_maintenance(&request, service_id, *enable, reason));
 }
 
 }  // namespace

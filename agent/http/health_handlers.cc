@@ -1,4 +1,4 @@
-// /v1/agent/health/service: the health of local services, for load balancers.
+// /v1/agent/health/service: the health of this agent's services, for load balancers.
 
 #include <algorithm>
 #include <utility>
@@ -6,6 +6,7 @@
 
 #include "agent/http/handlers.h"
 #include "agent/http/parameters.h"
+#include "agent/http/registries.h"
 #include "agent/rules/definitions.h"
 #include "agent/rules/status.h"
 #include "api/codec/writer.h"
@@ -16,11 +17,11 @@ namespace conclave::agent {
 
 namespace {
 
-api::AgentServiceHealth health_of(const AgentContext& context, const api::NodeService& row) {
+api::AgentServiceHealth health_of(const AgentContext& context, api::AgentInstance instance) {
   api::AgentServiceHealth health;
-  health.checks = context.local.checks_of(row.id);
+  health.checks = std::move(instance.checks);
   health.aggregated_status = aggregated_status(*health.checks);
-  health.service = agent_service(row, context.local.image().node.datacenter);
+  health.service = agent_service(instance.service, context.local.image().node.datacenter);
   return health;
 }
 
@@ -45,13 +46,14 @@ int badness(std::string_view aggregated) {
 Task<api::Response> service_health_by_id(AgentContext* context, CallerRequest request,
                                          std::string rest) {
   if (rest.empty()) co_return api::text_response(400, "Missing serviceID");
-  const auto& services = context->local.image().services;
-  const auto row = services.find(rest);
-  if (row == services.end()) {
+  Registries registries(*context, request);
+  auto found = co_await registries.of_service(rest).instance(&request, rest);
+  if (!found) co_return api::error_response(found.error());
+  if (!*found) {
     const api::AgentServiceHealth none{"critical", std::nullopt, std::nullopt};
     co_return answer(request, 404, "ServiceId " + rest + " not found", api::to_json(none));
   }
-  const api::AgentServiceHealth health = health_of(*context, row->second.service);
+  const api::AgentServiceHealth health = health_of(*context, std::move(**found));
   co_return answer(request, health_http_status(health.aggregated_status), health.aggregated_status,
                    api::to_json(health));
 }
@@ -61,10 +63,16 @@ Task<api::Response> service_health_by_name(AgentContext* context, CallerRequest 
   if (rest.empty()) co_return api::text_response(400, "Missing service Name");
   std::vector<api::AgentServiceHealth> found;
   std::string worst = "passing";
-  for (const std::string& id : context->local.services_named(rest)) {
-    found.push_back(health_of(*context, context->local.image().services.at(id).service));
-    const std::string& status = found.back().aggregated_status;
-    if (badness(status) > badness(worst)) worst = status;
+  Registries registries(*context, request);
+  for (Registry* registry : {&registries.local(), registries.cluster_if_on()}) {
+    if (registry == nullptr) continue;
+    auto instances = co_await registry->instances(&request, rest);
+    if (!instances) co_return api::error_response(instances.error());
+    for (api::AgentInstance& instance : *instances) {
+      found.push_back(health_of(*context, std::move(instance)));
+      const std::string& status = found.back().aggregated_status;
+      if (badness(status) > badness(worst)) worst = status;
+    }
   }
   if (found.empty()) co_return answer(request, 404, "ServiceName " + rest + " Not Found", "[]");
   co_return answer(request, health_http_status(worst), worst, api::to_json(found));

@@ -20,7 +20,10 @@ namespace conclave::agent {
 /// A request together with the caller's token and permissions.
 struct CallerRequest : api::Request {
   api::SharedGrant caller;
-  std::string token;  ///< The secret; "" = none.
+  std::string token;                   ///< The secret; "" = none.
+  ClusterRegistry* cluster = nullptr;  ///< nullptr except on servers.
+  /// A heartbeat that stays on its connection's loop. It has no `caller`.
+  bool is_for_cluster = false;
 };
 
 /// Where the resource name for the permission check comes from.

@@ -1,13 +1,16 @@
 #include "agent/http/routes.h"
 
+#include <functional>
 #include <string_view>
 #include <utility>
 
 #include "agent/http/handlers.h"
 #include "agent/http/permission.h"
+#include "agent/http/registry.h"
 #include "api/audit/entry.h"
 #include "api/rest/respond.h"
 #include "api/rest/token.h"
+#include "base/run/run_on.h"
 
 namespace conclave::agent {
 
@@ -18,6 +21,7 @@ struct Endpoint {
   api::Method method;
   AgentHandler handler;
   Need need;
+  bool is_heartbeat = false;
 };
 
 constexpr auto get = api::Method::get;
@@ -44,10 +48,10 @@ constexpr Endpoint endpoints[] = {
     {"/v1/agent/services", get, list_services, of_each_row},
     {"/v1/agent/check/register", put, register_check, of_body},
     {"/v1/agent/check/deregister/", put, deregister_check, check_write},
-    {"/v1/agent/check/pass/", put, pass_check, check_write},
-    {"/v1/agent/check/warn/", put, warn_check, check_write},
-    {"/v1/agent/check/fail/", put, fail_check, check_write},
-    {"/v1/agent/check/update/", put, update_check, check_write},
+    {"/v1/agent/check/pass/", put, pass_check, check_write, true},
+    {"/v1/agent/check/warn/", put, warn_check, check_write, true},
+    {"/v1/agent/check/fail/", put, fail_check, check_write, true},
+    {"/v1/agent/check/update/", put, update_check, check_write, true},
     {"/v1/agent/checks", get, list_checks, of_each_row},
     {"/v1/agent/health/service/id/", get, service_health_by_id, service_read},
     {"/v1/agent/health/service/name/", get, service_health_by_name, named_service_read},
@@ -100,26 +104,47 @@ Task<api::Response> permit_and_answer(AgentContext* context, const Endpoint* end
   co_return response;
 }
 
-void add(api::Router& router, AgentContext& context, const Endpoint& endpoint) {
+/// Returns the task that answers on the agent's loop.
+Task<api::Response> answer_as_agent(AgentContext* context, const Endpoint* endpoint,
+                                    ClusterRegistry* cluster, api::Request request,
+                                    std::string rest) {
+  if (!is_access_on(*context) || endpoint->need.about == About::nothing) {
+    return endpoint->handler(context, {std::move(request), api::unlimited_grant(), {}, cluster},
+                             std::move(rest));
+  }
+  std::string token(api::token_of(request));
+  return permit_and_answer(
+      context, endpoint, {std::move(request), nullptr, std::move(token), cluster}, std::move(rest));
+}
+
+/// A fleet sends thousands of heartbeats a second, so those for the cluster skip the agent's loop.
+Task<api::Response> answer_heartbeat(AgentContext* context, const Endpoint* endpoint,
+                                     ClusterRegistry* cluster, api::Request request,
+                                     std::string rest) {
+  if (context->checks.has_check(rest)) {
+    return run_on(context->loop,
+                  answer_as_agent(context, endpoint, cluster, std::move(request), std::move(rest)));
+  }
+  return endpoint->handler(context, {std::move(request), nullptr, {}, cluster, true},
+                           std::move(rest));
+}
+
+void add(api::Router& router, AgentContext& context, const Endpoint& endpoint,
+         ClusterRegistry* cluster = nullptr) {
+  const bool chooses_loop = endpoint.is_heartbeat && cluster != nullptr && cluster->is_on();
   api::Route route;
   route.prefix = endpoint.prefix;
   route.methods = {endpoint.method};
-  route.loop = &context.loop;
-  route.handler = [at = &context, row = &endpoint](api::Request request, std::string rest) {
-    if (!is_access_on(*at) || row->need.about == About::nothing) {
-      return row->handler(at, {std::move(request), api::unlimited_grant(), {}}, std::move(rest));
-    }
-    std::string token(api::token_of(request));
-    return permit_and_answer(at, row, {std::move(request), nullptr, std::move(token)},
-                             std::move(rest));
-  };
+  route.loop = chooses_loop ? nullptr : &context.loop;
+  route.handler = std::bind_front(chooses_loop ? answer_heartbeat : answer_as_agent, &context,
+                                  &endpoint, cluster);
   router.add(std::move(route));
 }
 
 }  // namespace
 
-void add_agent_routes(api::Router& router, AgentContext& context) {
-  for (const Endpoint& endpoint : endpoints) add(router, context, endpoint);
+void add_agent_routes(api::Router& router, AgentContext& context, ClusterRegistry* cluster) {
+  for (const Endpoint& endpoint : endpoints) add(router, context, endpoint, cluster);
   if (!context.options.debug_enabled) return;
   for (const Endpoint& endpoint : debug_endpoints) add(router, context, endpoint);
 }

@@ -18,6 +18,8 @@
 
 namespace conclave::agent {
 
+class ClusterRegistry;  ///< registry.h
+
 /// What the handlers work with. Must outlive the router. Except for `metrics`, only for the agent's
 /// loop.
 struct AgentContext {
@@ -33,7 +35,9 @@ struct AgentContext {
   Grants* access = nullptr;  ///< nullptr: everybody may do everything.
 };
 
-void add_agent_routes(api::Router& router, AgentContext& context);
+/// `cluster`: on a server, the services without an agent, for the router's loop.
+void add_agent_routes(api::Router& router, AgentContext& context,
+                      ClusterRegistry* cluster = nullptr);
 /// The routes of ports.metrics: /metrics and the two probes, all without a token.
 void add_metrics_routes(api::Router& router, AgentContext& context);
 

@@ -1,11 +1,11 @@
-// /v1/agent/service*, /v1/agent/services: registration and local reads.
+// /v1/agent/service*, /v1/agent/services: registration and reads.
 
-#include <map>
 #include <utility>
 
 #include "agent/http/handlers.h"
 #include "agent/http/ignored_fields.h"
 #include "agent/http/parameters.h"
+#include "agent/http/registries.h"
 #include "agent/rules/definitions.h"
 #include "api/codec/reader.h"
 #include "api/codec/writer.h"
@@ -37,10 +37,6 @@ Result<Nanos> wait_of(AgentContext& context, const api::Request& request) {
   return api::with_jitter(std::min(wait, limits.max_wait), context.rng.next());
 }
 
-api::AgentService shown(const AgentContext& context, const api::NodeService& row) {
-  return agent_service(row, context.local.image().node.datacenter);
-}
-
 }  // namespace
 
 Task<api::Response> register_service(AgentContext* context, CallerRequest request,
@@ -48,41 +44,32 @@ Task<api::Response> register_service(AgentContext* context, CallerRequest reques
   static_cast<void>(rest);
   auto service = api::decode_body<api::ServiceDefinition>(request.body, api::request_rules);
   if (!service) co_return api::error_response(service.error());
-  note_change(request, "service.register", service->id.empty() ? service->name : service->id);
-  const auto allowed = check_registration(*request.caller, context->local, *service);
-  if (!allowed) co_return api::error_response(allowed.error());
-  store_token(*context, request, *service);
-  const Result<void> done = context->local.register_service(std::move(*service), Origin::api,
-                                                            replace_checks_wanted(request));
-  if (!done) co_return api::error_response(done.error());
-  // So that the client finds the service in the catalog after this response.
-  co_await context->syncer.push();
-  co_return warn_of_ignored_fields(api::empty_response(), request.body);
+  Registries registries(*context, request);
+  const auto warning =
+      co_await registries.register_service(std::move(*service), replace_checks_wanted(request));
+  if (!warning) co_return api::error_response(warning.error());
+  api::Response response = api::empty_response();
+  if (!warning->empty()) response.set_header("X-Conclave-Warning", *warning);
+  co_return warn_of_ignored_fields(std::move(response), request.body);
 }
 
 Task<api::Response> deregister_service(AgentContext* context, CallerRequest request,
                                        std::string rest) {
-  note_change(request, "service.deregister", rest);
-  const Result<void> done = context->local.remove_service(rest);
-  if (!done) co_return api::error_response(done.error());
-  co_await context->syncer.push();
-  co_return api::empty_response();
+  Registries registries(*context, request);
+  co_return response_to(co_await registries.of_service(rest).remove_service(&request, rest));
 }
 
 Task<api::Response> list_services(AgentContext* context, CallerRequest request, std::string rest) {
   static_cast<void>(rest);
   const auto filter = filter_parameter<api::AgentService>(request);
   if (!filter) co_return api::error_response(filter.error());
-  const auto& rows = context->local.image().services;
-  std::map<std::string, api::AgentService> services;
-  for (const auto& [id, row] : rows) {
-    if (may_see(*request.caller, row.service)) services.emplace(id, shown(*context, row.service));
-  }
-  const bool filtered = services.size() < rows.size();
-  filter->keep_accepted(services);
-  api::Response response = api::json_response(api::to_json(services));
-  mark_filtered(response, request, filtered);
-  co_return response;
+  const auto render = [filter = *filter, datacenter = context->local.image().node.datacenter](
+                          const api::NodeService& row) {
+    const api::AgentService service = agent_service(row, datacenter);
+    return filter.accepts(service) ? listed_member(row.id, service) : std::string();
+  };
+  Registries registries(*context, request);
+  co_return co_await registries.list_services(render);
 }
 
 Task<api::Response> read_service(AgentContext* context, CallerRequest request, std::string rest) {
@@ -90,13 +77,14 @@ Task<api::Response> read_service(AgentContext* context, CallerRequest request, s
   if (!wait) co_return api::error_response(wait.error());
   const std::string known_hash(request.parameter("hash").value_or(""));
   const Nanos deadline = context->clock.boot_now() + *wait;
+  Registries registries(*context, request);
   for (;;) {
-    const auto& services = context->local.image().services;
-    const auto row = services.find(rest);
-    if (row == services.end()) {
-      co_return api::text_response(404, "unknown service ID: " + rest);
-    }
-    api::AgentService service = shown(*context, row->second.service);
+    Registry& registry = registries.of_service(rest);
+    auto found = co_await registry.instance(&request, rest);
+    if (!found) co_return api::error_response(found.error());
+    if (!*found) co_return api::text_response(404, "unknown service ID: " + rest);
+    api::NodeService& row = (*found)->service;
+    api::AgentService service = agent_service(row, context->local.image().node.datacenter);
     service.content_hash = content_hash(service);
     const Nanos left = deadline - context->clock.boot_now();
     if (service.content_hash != known_hash || left <= Nanos::zero()) {
@@ -104,9 +92,8 @@ Task<api::Response> read_service(AgentContext* context, CallerRequest request, s
       response.set_header("X-Consul-ContentHash", service.content_hash);
       co_return response;
     }
-    co_await context->local.changes_of(rest).wait_for(left);
-    const auto permitted = co_await permit(context, service_read, request.token, rest);
-    if (!permitted) co_return api::error_response(permitted.error());
+    const Result<void> waited = co_await registry.await_change(&request, std::move(row), left);
+    if (!waited) co_return api::error_response(waited.error());
   }
 }
 

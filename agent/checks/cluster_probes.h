@@ -1,0 +1,35 @@
+#pragma once
+
+/// Runs probes for the cluster's leader, beside the checks of the local state. Agent loop.
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "agent/checks/check_runners.h"
+#include "agent/checks/periodic_runner.h"
+#include "base/core/rng.h"
+
+namespace conclave::agent {
+
+class ClusterProbes {
+ public:
+  /// `checks` makes the probes, with this agent's TLS settings and limits.
+  ClusterProbes(Loop& loop, CheckRunners& checks, Rng rng)
+      : loop_(loop), checks_(checks), rng_(rng) {}
+
+  /// Replaces the probe of that key. Only HTTP, TCP, UDP, gRPC and H2PING checks are run. With
+  /// `inherited`, even the first results must pass the thresholds to change that status.
+  void start(const std::string& key, api::CheckDefinition check,
+             std::optional<CheckStatus> inherited, Publish publish);
+  void stop(const std::string& key);
+
+ private:
+  Loop& loop_;
+  CheckRunners& checks_;
+  Rng rng_;
+  std::map<std::string, std::shared_ptr<PeriodicRunner>> runners_;
+};
+
+}  // namespace conclave::agent

@@ -1,0 +1,97 @@
+#include <utility>
+
+#include "agent/http/registry.h"
+
+namespace conclave::agent {
+
+/// Waits for the sync, so that the client finds its change in the catalog after the response.
+Task<Result<void>> LocalRegistry::pushed(Result<void> change) {
+  if (change) co_await context_.syncer.push();
+  co_return change;
+}
+
+Task<Result<std::string>> LocalRegistry::register_service(Request request,
+                                                          api::ServiceDefinition service,
+                                                          bool replace_checks) {
+  note_change(*request, "service.register", service.id.empty() ? service.name : service.id);
+  CONCLAVE_CO_TRY(check_registration(*request->caller, context_.local, service));
+  store_token(context_, *request, service);
+  CONCLAVE_CO_TRY(co_await pushed(
+      context_.local.register_service(std::move(service), Origin::api, replace_checks)));
+  co_return "";
+}
+
+Task<Result<void>> LocalRegistry::register_check(Request request, api::CheckDefinition check) {
+  note_change(*request, "check.register", check.id.empty() ? check.name : check.id);
+  CONCLAVE_CO_TRY(check_registration(*request->caller, context_.local, check));
+  store_token(context_, *request, check);
+  co_return co_await pushed(context_.local.register_check(std::move(check), Origin::api));
+}
+
+Task<Result<void>> LocalRegistry::remove_service(Request request, std::string id) {
+  note_change(*request, "service.deregister", id);
+  return pushed(context_.local.remove_service(id));
+}
+
+Task<Result<void>> LocalRegistry::remove_check(Request request, std::string id) {
+  note_change(*request, "check.deregister", id);
+  return pushed(context_.local.remove_check(id));
+}
+
+Task<Result<void>> LocalRegistry::set_maintenance(Request request, std::string service_id,
+                                                  bool enable, std::string reason) {
+  LocalState& local = context_.local;
+  if (!enable) return pushed(local.disable_maintenance(service_id));
+  return pushed(
+      local.enable_maintenance(service_id, std::move(reason), token_to_store(context_, *request)));
+}
+
+Task<Result<void>> LocalRegistry::report(Request, std::string check_id, CheckResult result) {
+  return pushed(context_.checks.report(check_id, result.status, std::move(result.output)));
+}
+
+Task<Result<std::optional<api::AgentInstance>>> LocalRegistry::instance(Request, std::string id) {
+  const auto& services = context_.local.image().services;
+  const auto row = services.find(id);
+  if (row == services.end()) co_return std::nullopt;
+  co_return api::AgentInstance{row->second.service, context_.local.checks_of(id)};
+}
+
+Task<Result<std::vector<api::AgentInstance>>> LocalRegistry::instances(Request, std::string name) {
+  const LocalState& local = context_.local;
+  std::vector<api::AgentInstance> found;
+  for (const std::string& id : local.services_named(name))
+    found.push_back({local.image().services.at(id).service, local.checks_of(id)});
+  co_return found;
+}
+
+Task<Result<api::AgentListing>> LocalRegistry::services(Request request,
+                                                        Render<api::NodeService> render) {
+  api::AgentListing listing;
+  for (const auto& [id, row] : context_.local.image().services) {
+    const bool is_seen = may_see(*request->caller, row.service);
+    if (is_seen) listing.add(render(row.service));
+    listing.is_filtered |= !is_seen;
+  }
+  co_return listing;
+}
+
+Task<Result<api::AgentListing>> LocalRegistry::checks(Request request,
+                                                      Render<api::HealthCheck> render) {
+  api::AgentListing listing;
+  for (const auto& [id, row] : context_.local.image().checks) {
+    const bool is_seen = may_see(*request->caller, row.check);
+    if (is_seen) listing.add(render(row.check));
+    listing.is_filtered |= !is_seen;
+  }
+  co_return listing;
+}
+
+Task<Result<void>> LocalRegistry::await_change(Request request, api::NodeService known,
+                                               Nanos timeout) {
+  co_await context_.local.changes_of(known.id).wait_for(timeout);
+  CONCLAVE_CO_TRY(co_await permit(&context_, service_read, request->token, known.id));
+  co_return Result<void>();
+}
+
+}  // namespace conclave::agent

@@ -1,0 +1,58 @@
+#pragma once
+
+/// Chooses the registry for a request. An ID that this agent has is always served locally, so what
+/// a server registered before agentless.services was set goes on working. Agent loop, unless noted.
+
+#include <string>
+
+#include "agent/http/registry.h"
+#include "api/codec/writer.h"
+#include "api/http/message.h"
+#include "base/jobs/job.h"
+
+namespace conclave::agent {
+
+/// The empty response to a write, or its error.
+api::Response response_to(const Result<void>& write);
+
+/// A member of the object that lists services or checks.
+template <class Row>
+std::string listed_member(const std::string& id, const Row& row) {
+  return api::to_json(id) + ':' + api::to_json(row);
+}
+
+class Registries {
+ public:
+  Registries(AgentContext& context, const CallerRequest& request)
+      : context_(context), request_(request), local_(context) {}
+
+  Registry& local() { return local_; }
+  /// nullptr unless agentless.services is set.
+  Registry* cluster_if_on();
+
+  /// `id` "" = the node.
+  Registry& of_service(const std::string& id);
+  /// Also on the connection's loop, for a request with CallerRequest::is_for_cluster.
+  Registry& of_check(const std::string& id);
+
+  /// Registers with the cluster if that takes it, and then removes the local service of that ID.
+  Task<Result<std::string>> register_service(api::ServiceDefinition service, bool replace_checks);
+
+  // These respond with the rows of both registries, as one JSON object.
+  Task<api::Response> list_services(Registry::Render<api::NodeService> render);
+  Task<api::Response> list_checks(Registry::Render<api::HealthCheck> render);
+
+ private:
+  template <class Row, class List>
+  Task<api::Response> list_both(List list, Registry::Render<Row> render, std::string Row::* id);
+
+  AgentContext& context_;
+  const CallerRequest& request_;
+  LocalRegistry local_;
+};
+
+/// Returns the job that removes a service from the local state once a client has registered it
+/// again at another server. The arguments must outlive it.
+JobSpec superseded_services_job(LocalState& local, ClusterRegistry& cluster);
+
+}  // namespace conclave::agent
