@@ -28,7 +28,7 @@ foreach(folder
     daemon/etcd/snapshot
     daemon/federation daemon/etcd/server daemon/zookeeper/service daemon/zookeeper/server
     daemon/backup daemon/verification daemon/trends daemon/clients daemon/space
-    daemon/problems
+    daemon/problems daemon/agentless
     daemon/http
     agent/rules agent/local agent/acl agent/link agent/checks agent/sync agent/dns agent/http
     agent/xds daemon/dns

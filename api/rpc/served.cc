@@ -26,6 +26,7 @@ bool is_for_servers(RpcMethod method) {
     case RpcMethod::renew_session:
     case RpcMethod::renew_etcd_lease:
     case RpcMethod::renew_zookeeper_session:
+    case RpcMethod::report_checks:
     case RpcMethod::zookeeper_watches:
     case RpcMethod::backup_duty:
     case RpcMethod::replica_digest:

@@ -131,20 +131,6 @@ Task<Result<RenewAnswer>> LeaderTimers::forward(std::string address, std::string
   co_return RenewAnswer{renewed ? Renewed::yes : Renewed::no};
 }
 
-/// A leader that was deposed without knowing must not promise anything: its successor gave
-/// every object its full time before this promise. A lease that is valid now excludes that.
-Task<Result<void>> LeaderTimers::hold_lease() {
-  while (job_.status().is_active) {
-    ReadPermit permit;
-    if (parts_.replica.read_permit_now(Consistency::standard, permit)) co_return Result<void>{};
-    CONCLAVE_CO_TRY(co_await parts_.replica.read_permit(Consistency::standard));
-    if (!parts_.replica.read_permit_now(Consistency::standard, permit)) {
-      co_await parts_.jobs.sleep(LeaderRetry::pause);
-    }
-  }
-  co_return fail_without_leader();
-}
-
 RenewAnswer LeaderTimers::answer_now(const std::string& id, bool only_asks) {
   CONCLAVE_ASSERT_WHY(job_.status().is_active, "only a leader has loaded the timers");
   if (only_asks) {
@@ -159,7 +145,7 @@ RenewAnswer LeaderTimers::answer_now(const std::string& id, bool only_asks) {
 Task<Result<RenewAnswer>> LeaderTimers::answer_when_known(std::string id, bool only_asks) {
   const Nanos give_up = clock_.boot_now() + renewal_hold_max;
   for (;;) {
-    CONCLAVE_CO_TRY(co_await hold_lease());
+    CONCLAVE_CO_TRY(co_await hold_lease(&parts_, &job_));
     const RenewAnswer answer = answer_now(id, only_asks);
     if (answer.renewed != Renewed::expiring) co_return answer;
     if (clock_.boot_now() >= give_up)
@@ -180,7 +166,7 @@ Task<Result<std::string>> LeaderTimers::answer_call(std::string body) {
     answers.answers.push_back(answer);
     co_return api::encode_record(answers);
   }
-  CONCLAVE_CO_TRY(co_await hold_lease());
+  CONCLAVE_CO_TRY(co_await hold_lease(&parts_, &job_));
   for (const std::string& id : call->sessions)
     answers.answers.push_back(answer_now(id, call->only_asks));
   co_return api::encode_record(answers);

@@ -76,7 +76,6 @@ class LeaderTimers : public SessionRenewals {
                                     Nanos timeout);
   Task<Result<RenewAnswer>> answer_when_known(std::string id, bool only_asks);
   RenewAnswer answer_now(const std::string& id, bool only_asks);
-  Task<Result<void>> hold_lease();
   Task<Result<std::string>> answer_call(std::string body);
 
   const ReplicaJobParts parts_;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "daemon/expiry/tombstone_schedule.h"
+#include "daemon/replica/call_leader.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/state/trimming.h"
 #include "daemon/tables/deadlines.h"
@@ -100,6 +101,18 @@ ReplicaJobParts follow_replica(const ReplicaJobParts& parts) {
     if (changes->is_restore()) parts.jobs.restart_term();
   });
   return parts;
+}
+
+Task<Result<void>> hold_lease(const ReplicaJobParts* parts, const Job* job) {
+  while (job->status().is_active) {
+    ReadPermit permit;
+    if (parts->replica.read_permit_now(Consistency::standard, permit)) co_return Result<void>{};
+    CONCLAVE_CO_TRY(co_await parts->replica.read_permit(Consistency::standard));
+    if (!parts->replica.read_permit_now(Consistency::standard, permit)) {
+      co_await parts->jobs.sleep(LeaderRetry::pause);
+    }
+  }
+  co_return fail_without_leader();
 }
 
 void add_deadline_job(const ReplicaJobParts& parts) {

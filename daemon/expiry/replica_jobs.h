@@ -27,6 +27,11 @@ struct ReplicaJobParts {
 /// are added to the replica, so that they find the runner up to date.
 ReplicaJobParts follow_replica(const ReplicaJobParts& parts);
 
+/// Returns when this server's lease as leader is valid, and fails once the term of `job` has ended.
+/// A leader that was deposed without knowing must not acknowledge a renewal: its successor gave
+/// every object its full time before that promise.
+Task<Result<void>> hold_lease(const ReplicaJobParts* parts, const Job* job);
+
 /// Ends lock holds, task leases and delays, and keys with a TTL (daemon/state/overdue.h). Their
 /// deadlines are in the state, in cluster time, so a new leader continues where the previous one
 /// stopped. It proposes EndOverdue, which apply() evaluates at the time of its log entry.

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/etcd/reports.h"
+#include "api/model/agentless.h"
 #include "api/model/backup.h"
 #include "api/model/clients.h"
 #include "api/model/federation_report.h"
@@ -53,6 +54,7 @@ struct Facts {
   bool has_access_control = false;
   bool accepts_any_node = false;  ///< Other hosts can reach the node ports, and need no secret.
   api::FederationReport federation = {};
+  api::AgentlessReport agentless = {};
   std::optional<api::BackupReport> backups = {};
   std::optional<api::VerificationReport> verification = {};
   api::etcd::StatusReport etcd = {};

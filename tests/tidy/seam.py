@@ -6,7 +6,7 @@ from tree import TOP_FOLDERS, code_of
 
 CODECS = ("daemon/http/", "daemon/dns/", "daemon/etcd/server/", "daemon/zookeeper/server/")
 SERVICES = ("daemon/http/", "daemon/acl/", "daemon/locks/", "daemon/stream/", "daemon/etcd/",
-            "daemon/zookeeper/")
+            "daemon/zookeeper/", "daemon/agentless/")
 UNCHECKED = re.compile(r"\bwhole_state\b|\bGuard::open\b")
 OWN_PATH = re.compile(r"Guard::open\([^()]*replica\)|\bapi::Admission\b|\badmission\.admit\(")
 # `backup restore` compares two messages, only so that it does not print the same damage twice.

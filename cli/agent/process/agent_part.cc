@@ -4,6 +4,7 @@
 
 #include "agent/http/machine.h"
 #include "agent/http/permission.h"
+#include "agent/http/registries.h"
 #include "api/ui/routes.h"
 #include "base/run/blocking/detached_call.h"
 #include "base/run/log.h"
@@ -43,6 +44,7 @@ AgentPart::AgentPart(const AgentConfig& config, const Identity& identity, Loop& 
             return look_up_node(std::move(node), std::move(token));
           },
           Rng(random_u64())),
+      cluster_probes_(loop_, checks_, Rng(random_u64())),
       syncer_(jobs_, local_, catalog_, sync_options(), Rng(random_u64())),
       context_{loop_, clock,   local_,         checks_,           syncer_,
                *this, metrics, http_options(), Rng(random_u64()), &grants_},
@@ -67,8 +69,12 @@ void AgentPart::configure_check_tls() {
   checks_.use_tls(agent::AgentTls{config_.rpc_tls.tls, name});
 }
 
-void AgentPart::add_routes(api::Router& router) {
-  agent::add_agent_routes(router, context_);
+void AgentPart::yield_services_to(agent::ClusterRegistry& cluster) {
+  jobs_.add(agent::superseded_services_job(local_, cluster));
+}
+
+void AgentPart::add_routes(api::Router& router, agent::ClusterRegistry* cluster) {
+  agent::add_agent_routes(router, context_, cluster);
   if (config_.ui) api::add_ui_routes(router, config_.ui_path);
 }
 

@@ -11,6 +11,7 @@
 #include "agent/acl/grants.h"
 #include "agent/acl/own_tokens.h"
 #include "agent/checks/check_runners.h"
+#include "agent/checks/cluster_probes.h"
 #include "agent/http/host.h"
 #include "agent/http/routes.h"
 #include "agent/link/catalog_client.h"
@@ -49,7 +50,11 @@ class AgentPart final : public agent::AgentHost {
 
   /// Loads definitions from the configuration and from the data directory. Call it before start().
   Result<void> load();
-  void add_routes(api::Router& router);
+  void add_routes(api::Router& router, agent::ClusterRegistry* cluster = nullptr);
+  /// Removes local services once the cluster has them. Call it before start().
+  void yield_services_to(agent::ClusterRegistry& cluster);
+  /// Agent loop.
+  agent::ClusterProbes& cluster_probes() { return cluster_probes_; }
   /// For a router on the agent's loop.
   void add_metrics_routes(api::Router& router) { agent::add_metrics_routes(router, context_); }
   /// Starts the thread.
@@ -111,6 +116,7 @@ class AgentPart final : public agent::AgentHost {
   agent::CatalogClient catalog_;
   agent::Grants grants_;
   agent::CheckRunners checks_;
+  agent::ClusterProbes cluster_probes_;
   std::function<void(const std::string&)> on_sync_problem_;
   agent::Syncer syncer_;
   agent::AgentContext context_;

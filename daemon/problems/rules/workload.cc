@@ -57,6 +57,20 @@ Cases node_check_failing(const Facts& facts) {
   return cases;
 }
 
+Cases deregistrations_held(const Facts& facts) {
+  const std::uint64_t held = facts.agentless.held_deregistrations;
+  return only_if(held > 0, {counted(held, "overdue check")});
+}
+
+Cases checks_not_run(const Facts& facts) {
+  Cases cases;
+  for (const api::UnrunnableChecks& checks : facts.agentless.unrunnable)
+    cases.push_back({checks.node, {counted(checks.count, "check"), checks.first_id, checks.why}});
+  return cases;
+}
+
+Cases agentless_name_taken(const Facts& facts) { return only_if(facts.agentless.is_name_taken); }
+
 Cases job_failed(const Facts& facts) {
   Cases cases;
   for (const FailingOnceJob& job : facts.state.jobs) {
@@ -119,6 +133,18 @@ constexpr Rule workload_table[] = {
      Audience::readers},
     {"service_degraded", Severity::warning, Kind::service, service_degraded,
      "Some instances of {0} are failing: {1} of {2}.", "", "conclave why {0}", Audience::readers},
+    {"deregistrations_held", Severity::warning, Kind::cluster, deregistrations_held,
+     "Many checks that the cluster runs have failed together, so the leader keeps the instances of "
+     "{1}.",
+     "Check the network between the servers and the instances. Deregister those that are gone.",
+     "conclave catalog services -node=agentless"},
+    {"checks_not_run", Severity::warning, Kind::node, checks_not_run,
+     "The cluster cannot run {1} of node {0}, whose status may be outdated. Check {2}: {3}.",
+     "Register the service again with a valid definition.", "conclave why {0}"},
+    {"agentless_name_taken", Severity::warning, Kind::cluster, agentless_name_taken,
+     "Another node has the name agentless, so each service still belongs to the server that "
+     "registered it.",
+     "Rename or deregister that node.", "conclave why agentless"},
     {"job_failed", Severity::warning, Kind::job, job_failed, "The latest run of job {0}{1} {2}.",
      "Fix the cause and run the job again, or forget a job that is no longer needed.",
      "conclave once -list {0}", Audience::readers},

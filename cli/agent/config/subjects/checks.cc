@@ -7,6 +7,13 @@ namespace conclave::cli::subjects {
 namespace {
 
 constexpr KeyRule checks_keys[] = {
+    {"agentless.external_checks", CONCLAVE_FIELD(requests.external_checks),
+     "Conclave only: servers run the [checks of external nodes](agentless.md#external-checks)",
+     compared_if_set},
+    {"agentless.services", CONCLAVE_FIELD(requests.agentless_services),
+     "Conclave only: a service that is registered at a server [belongs to the "
+     "cluster](agentless.md)",
+     compared_if_set},
     {"check", definitions, "a check definition, see below", reloads},
     {"check_output_max_size", CONCLAVE_FIELD(local.output_bytes_max),
      "maximum size of stored check output, in bytes", size, Range{1, 1 << 20},
@@ -40,6 +47,8 @@ Result<void> settle_checks(Settings& settings, AgentConfig& config) {
   config.services = std::move(read.services);
   config.checks = std::move(read.checks);
   config.warnings.insert(config.warnings.end(), read.warnings.begin(), read.warnings.end());
+  if (!config.server && (config.requests.agentless_services || config.requests.external_checks))
+    config.warnings.emplace_back("The agentless settings have no effect on a client agent");
   for (const Definition& definition : settings.definitions()) {
     if (definition.kind != "watch") continue;
     CONCLAVE_TRY_ASSIGN(auto watch, read_watch(definition));

@@ -7,6 +7,14 @@
 
 namespace conclave::cli {
 
+daemon::agentless::LeaderOptions check_leader_options(const AgentConfig& config) {
+  return {.services = config.requests.agentless_services,
+          .external_checks = config.requests.external_checks,
+          .update_interval = config.local.check_update_interval,
+          .output_bytes_max = config.local.output_bytes_max,
+          .discards_output = config.local.discard_check_output};
+}
+
 daemon::MembershipOptions ServerPart::membership_options() const {
   daemon::MembershipOptions options;
   daemon::NodeInfo& card = options.card;

@@ -34,6 +34,8 @@
 #include "cli/agent/process/security/tls_part.h"
 #include "cli/agent/process/server/consensus.h"
 #include "cli/agent/process/server/server_gauges.h"
+#include "daemon/agentless/check_leader.h"
+#include "daemon/agentless/heartbeats.h"
 #include "daemon/backup/backups.h"
 #include "daemon/etcd/service/keyspace_jobs.h"
 #include "daemon/expiry/timer_kinds.h"
@@ -54,6 +56,8 @@
 #include "raft/wal/wal.h"
 
 namespace conclave::cli {
+
+daemon::agentless::LeaderOptions check_leader_options(const AgentConfig& config);
 
 class ServerPart final : public agent::Cluster {
  public:
@@ -88,6 +92,8 @@ class ServerPart final : public agent::Cluster {
   daemon::SessionExpiry& leases() { return sessions_; }
   daemon::etcd::KeyspaceJobs& etcd() { return etcd_; }
   daemon::LeaderTimers& zookeeper_timers() { return zookeeper_sessions_; }
+  daemon::agentless::CheckLeader& check_leader() { return check_leader_; }
+  daemon::agentless::Heartbeats& heartbeats() { return heartbeats_; }
   const daemon::RaftControl& raft_control() const { return raft_; }
   daemon::zookeeper::WatchReports& zookeeper_watches() { return zookeeper_watches_; }
   daemon::Federation& federation() { return federation_; }
@@ -187,6 +193,8 @@ class ServerPart final : public agent::Cluster {
   HostControl raft_;
   daemon::etcd::KeyspaceJobs etcd_;
   daemon::ZookeeperExpiry zookeeper_sessions_{job_parts_};
+  daemon::agentless::CheckLeader check_leader_{job_parts_, check_leader_options(config_)};
+  daemon::agentless::Heartbeats heartbeats_{job_parts_, check_leader_};
   daemon::zookeeper::WatchReports zookeeper_watches_;
   daemon::FeatureDemand feature_demand_;
   daemon::Verifier verifier_;

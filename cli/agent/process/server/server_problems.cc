@@ -91,6 +91,7 @@ Task<void> ServerProblems::complete_cluster(daemon::problems::Facts* facts,
     facts->unpermitted_clients =
         (co_await front_.clients->report_unpermitted(daemon::listed_clients_max)).unpermitted;
   }
+  facts->agentless = server_.check_leader().report();
   facts->backups = co_await server_.backups().report();
   facts->federation = co_await server_.federation().report();
 }

@@ -17,6 +17,7 @@
 #include "cli/agent/process/agent_part.h"
 #include "cli/agent/process/dns_part.h"
 #include "cli/agent/process/role.h"
+#include "cli/agent/process/server/agentless_part.h"
 #include "cli/agent/process/server/front.h"
 #include "cli/agent/process/server/server_part.h"
 #include "cli/agent/process/server/server_problems.h"
@@ -101,6 +102,7 @@ class ServerRole final : public Role {
   Metrics& metrics_;
   const agent::OwnTokens& tokens_;
   const std::int64_t front_threads_;
+  const daemon::agentless::LeaderOptions agentless_;  ///< A reload does not change the switches.
   std::unique_ptr<ServerPart> server_;
   const std::unique_ptr<daemon::Reader> reader_;  ///< Main's.
   daemon::ChangeRelay changes_{main_};
@@ -112,6 +114,7 @@ class ServerRole final : public Role {
   DnsPart dns_;
   agent::EventCutoff event_cutoff_;
   std::vector<std::unique_ptr<Front>> fronts_;
+  std::vector<std::unique_ptr<agent::ClusterRegistry>> registries_;  ///< One for each front.
   std::optional<daemon::zookeeper::PortGroup> zookeeper_port_;
   std::shared_ptr<const ListenerTls> issued_tls_;
   std::optional<ServerProblems> problems_;
@@ -125,6 +128,7 @@ ServerRole::ServerRole(RoleParts parts, std::unique_ptr<ServerPart> server)
       metrics_(parts.metrics),
       tokens_(parts.tokens),
       front_threads_(front_threads_of(parts.config)),
+      agentless_(check_leader_options(parts.config)),
       server_(std::move(server)),
       reader_(server_->store().make_reader()),
       large_reads_(large_read_options(parts.config, parts.identity), parts.metrics),
@@ -241,6 +245,8 @@ void ServerRole::build_zookeeper_port(const RoleParts& parts) {
 
 std::shared_ptr<const daemon::ServerSettings> ServerRole::settings_of(const AgentConfig& config) {
   auto settings = std::make_shared<daemon::ServerSettings>(server_settings(config));
+  settings->agentless_services = agentless_.services;
+  settings->external_checks = agentless_.external_checks;
   settings->is_recovery_token = [tokens = &tokens_](std::string_view secret) {
     return tokens->is_recovery(secret);
   };
@@ -259,7 +265,12 @@ void ServerRole::connect(AgentPart& agent) {
   server_->security().connect([at = &agent] { return run_on(at->loop(), at->follow_cluster()); });
   agent.on_sync_problem(
       [this](const std::string& why) { server_->security().set_sync_problem(why); });
-  for (const auto& front : fronts_) agent.add_routes(front->router());
+  for (const auto& front : fronts_) {
+    registries_.push_back(make_cluster_registry(front->context(), server_->heartbeats()));
+    agent.add_routes(front->router(), registries_.back().get());
+  }
+  if (registries_.front()->is_on()) agent.yield_services_to(*registries_.front());
+  connect_probes(server_->check_leader(), main_, agent);
   server_->replica().before_changes(std::bind_front(&daemon::ChangeRelay::append, &changes_));
   server_->replica().on_changes([this](const std::shared_ptr<const daemon::ChangeSet>& changes) {
     // First: who is told of a change over HTTP may ask DNS next.
@@ -333,6 +344,7 @@ void ServerRole::reconfigure(const AgentConfig& config) {
     problems_->reconfigure(config);
     server_->reconfigure(config.acl);
     server_->backups().configure(config.backup);
+    server_->check_leader().reconfigure(check_leader_options(config));
   });
 }
 

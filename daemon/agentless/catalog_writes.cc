@@ -1,0 +1,110 @@
+#include "daemon/agentless/catalog_writes.h"
+
+#include <fmt/format.h>
+
+#include <optional>
+
+#include "api/codec/json_value.h"
+#include "base/core/text.h"
+#include "daemon/agentless/definitions.h"
+#include "daemon/request/authorization/permissions.h"
+#include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/nodes.h"
+
+namespace conclave::daemon::agentless {
+namespace {
+
+constexpr std::string_view agent_only_fields[] = {"ScriptArgs", "DockerContainerID", "AliasNode",
+                                                  "AliasService", "OSService"};
+
+bool has_content(const api::JsonValue* value) {
+  if (value == nullptr) return false;
+  if (const auto* text = value->if_string()) return !text->empty();
+  return value->if_array() != nullptr && !value->if_array()->empty();
+}
+
+/// Looks at every member `Definition`, wherever the document has it.
+Result<void> check_dropped_fields(const api::JsonValue& value) {  // NOLINT(misc-no-recursion)
+  if (const auto* array = value.if_array()) {
+    for (const api::JsonValue& element : *array) CONCLAVE_TRY(check_dropped_fields(element));
+  }
+  if (value.if_object() == nullptr) return {};
+  if (const api::JsonValue* definition = value.find("Definition")) {
+    for (const std::string_view name : agent_only_fields) {
+      if (has_content(definition->find(name)))
+        return refuse(fmt::format("Invalid check: Definition.{} needs an agent", name));
+    }
+  }
+  for (const auto& member : *value.if_object()) CONCLAVE_TRY(check_dropped_fields(member.second));
+  return {};
+}
+
+Result<void> check_dropped_fields(std::string_view json) {
+  CONCLAVE_TRY_ASSIGN(const api::JsonValue document, api::parse_json(json));
+  return check_dropped_fields(document);
+}
+
+Result<void> check_external(const api::HealthCheck& check) {
+  if (!describes_a_check(check.definition)) return {};
+  if (const auto definition = external_definition(check); !definition)
+    return refuse("Invalid check: " + definition.error().message);
+  return {};
+}
+
+/// A node that had the name before keeps it.
+Result<void> check_node_name(const ServerSettings& settings, const ReadRows& rows,
+                             const std::string& name) {
+  if (!is_named_agentless(name) || is_agentless_name_taken(rows)) return {};
+  if (!settings.agentless_services && !has_agentless_node(rows)) return {};
+  return refuse("Invalid Node: the name agentless is reserved for services without an agent");
+}
+
+/// The node as the transaction leaves it.
+std::optional<api::Node> node_after(const ReadRows& rows, const Txn& txn, const std::string& name) {
+  std::optional<api::Node> node = find_node(rows, name);
+  for (const CatalogOp& op : txn.catalog_ops) {
+    if (op.node && op.adds_to_state() && equal_ignoring_case(op.node->node, name)) node = op.node;
+  }
+  return node;
+}
+
+}  // namespace
+
+bool asks_for_external_probe(const api::Node& node) {
+  const auto probe = node.meta.find("external-probe");
+  return probe != node.meta.end() && probe->second == "true";
+}
+
+Result<std::string> check_catalog_write(AccessContext& context, const Register& command,
+                                        std::string_view json) {
+  const ServerSettings& settings = *context.settings;
+  if (!settings.external_checks && !is_named_agentless(command.node.node)) return "";
+  const ReadSnapshot state = whole_state(context);
+  const auto kept =
+      command.skip_node_update ? find_node(state.rows(), command.node.node) : std::nullopt;
+  if (!kept) CONCLAVE_TRY(check_node_name(settings, state.rows(), command.node.node));
+  const api::Node& node = kept ? *kept : command.node;
+  if (!settings.external_checks || !is_external_node(state.rows(), node)) return "";
+  if (!command.checks.empty()) CONCLAVE_TRY(check_dropped_fields(json));
+  for (const api::HealthCheck& check : command.checks) CONCLAVE_TRY(check_external(check));
+  return std::string(asks_for_external_probe(node) ? external_probe_warning : "");
+}
+
+Result<void> check_catalog_write(AccessContext& context, const Txn& txn, std::string_view json) {
+  if (txn.catalog_ops.empty()) return {};
+  const ReadSnapshot state = whole_state(context);
+  bool has_seen_json = false;
+  for (const CatalogOp& op : txn.catalog_ops) {
+    if (!op.adds_to_state()) continue;
+    if (op.node) CONCLAVE_TRY(check_node_name(*context.settings, state.rows(), op.node->node));
+    if (!op.check || !context.settings->external_checks) continue;
+    const auto node = node_after(state.rows(), txn, op.check->node);
+    if (!node || !is_external_node(state.rows(), *node)) continue;
+    if (!has_seen_json) CONCLAVE_TRY(check_dropped_fields(json));
+    has_seen_json = true;
+    CONCLAVE_TRY(check_external(*op.check));
+  }
+  return {};
+}
+
+}  // namespace conclave::daemon::agentless

@@ -1,0 +1,25 @@
+#pragma once
+
+/// Refuses writes of /v1/catalog/register and /v1/txn that would take the reserved node name, or
+/// give an external node a check that the cluster cannot run. Any loop, with its own context.
+
+#include <string>
+#include <string_view>
+
+#include "base/core/result.h"
+#include "daemon/command/command.h"
+#include "daemon/request/context.h"
+
+namespace conclave::daemon::agentless {
+
+inline constexpr std::string_view external_probe_warning =
+    "the node metadata external-probe is ignored: servers do not ping nodes; add a TCP check";
+bool asks_for_external_probe(const api::Node& node);
+
+// `json` is the request's body, which may have fields that the catalog does not store.
+/// Returns a warning for the client, or "".
+Result<std::string> check_catalog_write(AccessContext& context, const Register& command,
+                                        std::string_view json);
+Result<void> check_catalog_write(AccessContext& context, const Txn& txn, std::string_view json);
+
+}  // namespace conclave::daemon::agentless

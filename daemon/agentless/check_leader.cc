@@ -1,0 +1,310 @@
+#include "daemon/agentless/check_leader.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/core/printable.h"
+#include "base/core/reason_text.h"
+#include "base/core/text.h"
+#include "base/run/log.h"
+#include "base/run/random.h"
+#include "base/run/stall_meter.h"
+#include "daemon/agentless/catalog_writes.h"
+#include "daemon/agentless/definitions.h"
+#include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/checks.h"
+#include "daemon/tables/key.h"
+#include "daemon/tables/nodes.h"
+#include "daemon/tables/row.h"
+
+namespace conclave::daemon::agentless {
+namespace {
+
+/// How often the leader looks at its timers.
+constexpr Nanos timer_period = std::chrono::milliseconds(200);
+/// How long a heartbeat waits for its status to be written. It has renewed its TTL in any case.
+constexpr Nanos status_wait_max = std::chrono::seconds(2);
+// One turn of the loop reads at most this much of the checks.
+constexpr std::size_t scanned_rows_max = 128;
+constexpr std::size_t scanned_bytes_max = 512 << 10;
+constexpr std::size_t reported_nodes_max = 100;
+/// Beyond this many nodes, the leader may warn of a node again.
+constexpr std::size_t warned_nodes_max = 10'000;
+
+/// Whether the row comes from a definition, unlike maintenance or a status that a client has set.
+bool needs_definition(const api::HealthCheck& row) {
+  return !row.interval.empty() && !row.type.empty();
+}
+
+}  // namespace
+
+CheckLeader::CheckLeader(const ReplicaJobParts& parts, const LeaderOptions& options)
+    : parts_(parts),
+      options_(options),
+      ledger_(Rng(random_u64())),
+      written_(parts.jobs.loop()),
+      checks_gauge_(parts.jobs.metrics().gauge("conclave.agentless.checks",
+                                               "Checks that this server runs as the leader")),
+      held_gauge_(parts.jobs.metrics().gauge(
+          "conclave.agentless.deregistrations_held",
+          "Overdue checks whose instances the mass-failure guard keeps")),
+      unrunnable_gauge_(parts.jobs.metrics().gauge(
+          "conclave.agentless.checks_not_run", "Checks whose definition is missing or invalid")),
+      heartbeats_(parts.jobs.metrics().counter("conclave.agentless.heartbeats",
+                                               "Heartbeats that renewed a TTL at this leader")),
+      results_(parts.jobs.metrics().counter("conclave.agentless.probe_results",
+                                            "Results of probes that passed their thresholds")),
+      writes_(parts.jobs.metrics().counter("conclave.agentless.results_written",
+                                           "Changed results that the leader wrote to the log")),
+      deregistered_(parts.jobs.metrics().counter("conclave.agentless.deregistered",
+                                                 "Instances that were critical for too long")),
+      job_(parts.jobs.add({.name = "agentless_checks",
+                           .scope = JobScope::term,
+                           .backoff_max = std::chrono::seconds(2),
+                           .log_as = "agentless",
+                           .begin = [this] { begin(); },
+                           .end = [this] { end(); },
+                           .run = [this](JobRun run) { return write_due(run); }})) {
+  parts.replica.on_changes([this](const std::shared_ptr<const ChangeSet>& changes) {
+    if (job_.status().is_active) follow(*changes);
+  });
+}
+
+void CheckLeader::reconfigure(const LeaderOptions& options) {
+  options_.update_interval = options.update_interval;
+  options_.output_bytes_max = options.output_bytes_max;
+  options_.discards_output = options.discards_output;
+  ledger_.set_update_interval(options.update_interval);
+}
+
+Nanos CheckLeader::ttl_time() const {
+  return StallMeter::of(parts_.jobs.loop()).without_stalls(parts_.jobs.clock().boot_now());
+}
+
+void CheckLeader::begin() {
+  ledger_.set_update_interval(options_.update_interval);
+  const std::string all = options_.external_checks ? table_key(Table::checks)
+                                                   : name_key(Table::checks, api::agentless_node);
+  scans_[all] = all;
+}
+
+void CheckLeader::end() {
+  for (const std::string& key : std::exchange(probed_, {})) port_.stop(key);
+  ledger_ = CheckLedger(Rng(random_u64()));
+  scans_.clear();
+  unrunnable_.clear();
+  unrunnable_count_ = 0;
+  is_write_failing_ = false;
+  show_gauges();
+  written_.notify_all();
+}
+
+void CheckLeader::follow(const ChangeSet& changes) {
+  const auto is_relevant = [this](const ChangeSet::Check& check) {
+    return options_.external_checks || is_named_agentless(check.node);
+  };
+  const bool follows_nodes = options_.external_checks && !changes.nodes.empty();
+  if (!follows_nodes && std::ranges::none_of(changes.checks, is_relevant)) return;
+  const ReadSnapshot state = parts_.reader.open();
+  for (const ChangeSet::Check& check : changes.checks) {
+    if (!is_relevant(check)) continue;
+    refresh(state.rows(), check.node, check.id);
+    if (check.is_renewed) ledger_.restart_ttl(check_key(check.node, check.id), ttl_time());
+  }
+  for (const std::string& node : changes.nodes) {
+    if (!follows_nodes) break;
+    const std::string its_checks = name_key(Table::checks, node);
+    scans_[its_checks] = its_checks;
+    warn_of_probe(state.rows(), node);
+  }
+  job_.wake(timer_period);
+  wake_if_due();
+}
+
+void CheckLeader::scan_slice() {
+  if (scans_.empty()) return;
+  const ReadSnapshot state = parts_.reader.open();
+  auto scan = scans_.extract(scans_.begin());
+  const std::string from = std::exchange(scan.mapped(), {});
+  std::vector<api::HealthCheck> rows;
+  std::size_t bytes = 0;
+  state.rows().scan_prefix_from(scan.key(), from, [&](std::string_view key, std::string_view row) {
+    if (rows.size() == scanned_rows_max || bytes > scanned_bytes_max) {
+      scan.mapped() = key;
+      return false;
+    }
+    bytes += row.size();
+    rows.push_back(decode_row<api::HealthCheck>(row));
+    return true;
+  });
+  if (!scan.mapped().empty()) scans_.insert(std::move(scan));
+  for (const api::HealthCheck& row : rows) adopt(state.rows(), row, true);
+}
+
+void CheckLeader::refresh(const ReadRows& rows, const std::string& node, const std::string& id) {
+  if (const auto row = find_check(rows, node, id)) return adopt(rows, *row, false);
+  drop(node, id);
+}
+
+void CheckLeader::adopt(const ReadRows& rows, const api::HealthCheck& row, bool is_inherited) {
+  const bool is_own = is_named_agentless(row.node) && has_agentless_node(rows);
+  const auto version =
+      is_own || options_.external_checks ? definition_version(rows, row) : std::nullopt;
+  if (!version) {
+    const bool is_lost = is_own && needs_definition(row);
+    return drop(row.node, row.check_id, is_lost ? "its definition is missing" : "");
+  }
+  auto own = is_own ? find_check_definition(rows, row.check_id) : std::nullopt;
+  Result<api::CheckDefinition> check = own ? std::move(*own) : external_definition(row);
+  if (!check) return drop(row.node, row.check_id, std::move(check.error().message));
+
+  const std::string key = check_key(row.node, row.check_id);
+  const TrackedCheck* known = ledger_.find(key);
+  if (known == nullptr || known->version != *version) drop(row.node, row.check_id);
+  const auto status = agent::parse_status(row.status).value_or(agent::CheckStatus::critical);
+  const bool is_new = ledger_.track(key,
+                                    {.node = row.node,
+                                     .id = row.check_id,
+                                     .service = row.service_id.empty() ? "" : row.service_name,
+                                     .version = *version,
+                                     .ttl = check->ttl,
+                                     .interval = check->interval,
+                                     .deregister_after = check->deregister_critical_service_after,
+                                     .output_max_size = check->output_max_size,
+                                     .stored = {status, row.output}},
+                                    ttl_time());
+  if (!is_new || check->ttl > Nanos::zero()) return;
+  if (!is_own) warn_of_probe(rows, row.node);
+  probed_.insert(key);
+  port_.start(key, *version, std::move(*check),
+              is_inherited ? std::optional(status) : std::nullopt);
+}
+
+void CheckLeader::drop(const std::string& node, const std::string& id, std::string why_unrunnable) {
+  const std::string key = check_key(node, id);
+  ledger_.forget(key);
+  if (probed_.erase(key) > 0) port_.stop(key);
+  if (why_unrunnable.empty() && unrunnable_.empty()) return;
+  const auto of_node = unrunnable_.try_emplace(to_lower_ascii(node)).first;
+  unrunnable_count_ -= of_node->second.erase(to_lower_ascii(id));
+  if (!why_unrunnable.empty()) {
+    of_node->second.emplace(to_lower_ascii(id), std::move(why_unrunnable));
+    ++unrunnable_count_;
+  }
+  if (of_node->second.empty()) unrunnable_.erase(of_node);
+}
+
+void CheckLeader::warn_of_probe(const ReadRows& rows, const std::string& name) {
+  const auto node = find_node(rows, name);
+  if (!node || !asks_for_external_probe(*node) || !is_external_node(rows, *node)) return;
+  if (warned_nodes_.size() >= warned_nodes_max) warned_nodes_.clear();
+  if (warned_nodes_.insert(node->node).second)
+    log_warn("agentless", "node {}: {}", in_quotes(node->node), external_probe_warning);
+}
+
+void CheckLeader::observe(const std::string& key, agent::CheckResult result) {
+  if (options_.discards_output) result.output.clear();
+  ledger_.observe(key, std::move(result), ttl_time());
+  wake_if_due();
+}
+
+/// After a failed write the job's backoff decides.
+void CheckLeader::wake_if_due() {
+  if (!is_write_failing_ && (ledger_.has_work() || !scans_.empty())) job_.wake();
+}
+
+void CheckLeader::take_result(const std::string& key, std::uint64_t version,
+                              agent::CheckResult result) {
+  const TrackedCheck* check = ledger_.find(key);
+  if (check == nullptr || check->version != version) return;
+  results_.add();
+  observe(key, std::move(result));
+}
+
+Beat CheckLeader::beat(const std::string& key, Heartbeat& heartbeat) {
+  const TrackedCheck* check = ledger_.find(key);
+  if (check == nullptr) {  // A new leader may not have read it yet.
+    refresh(parts_.reader.open().rows(), std::string(api::agentless_node), heartbeat.check_id);
+    check = ledger_.find(key);
+  }
+  const auto status = agent::parse_status(heartbeat.status);
+  if (check == nullptr || !status || check->service != heartbeat.service) return Beat::unknown;
+  if (check->ttl == Nanos::zero()) return Beat::has_no_ttl;
+  heartbeats_.add();
+  const std::uint64_t limit =
+      agent::output_limit(check->output_max_size, options_.output_bytes_max);
+  observe(key, {*status, agent::shorten_update(std::move(heartbeat.output), limit)});
+  return Beat::renewed;
+}
+
+Task<Result<HeartbeatAnswers>> CheckLeader::take_heartbeats(HeartbeatCall call) {
+  CONCLAVE_CO_TRY(co_await hold_lease(&parts_, &job_));
+  const JobRun term = job_.current_run();
+  HeartbeatAnswers all;
+  std::vector<std::pair<std::size_t, std::string>> unsettled;
+  for (Heartbeat& heartbeat : call.heartbeats) {
+    std::string key = check_key(api::agentless_node, heartbeat.check_id);
+    all.answers.push_back({beat(key, heartbeat)});
+    if (all.answers.back().beat == Beat::renewed && !ledger_.is_settled(key))
+      unsettled.emplace_back(all.answers.size() - 1, std::move(key));
+  }
+  const Clock& clock = parts_.jobs.clock();
+  const Nanos give_up = clock.boot_now() + status_wait_max;
+  for (const auto& [place, key] : unsettled) {
+    while (!ledger_.is_settled(key) && !is_write_failing_ && clock.boot_now() < give_up)
+      co_await written_.wait_for(give_up - clock.boot_now());
+    if (term.is_cancelled()) co_return fail_without_leader();
+    if (ledger_.find(key) == nullptr) all.answers[place].beat = Beat::unknown;
+  }
+  co_return all;
+}
+
+void CheckLeader::show_gauges() {
+  checks_gauge_.set(static_cast<double>(ledger_.size()));
+  held_gauge_.set(static_cast<double>(ledger_.held()));
+  unrunnable_gauge_.set(static_cast<double>(unrunnable_count_));
+  if (!std::exchange(was_holding_, ledger_.held() > 0) && was_holding_)
+    log_warn("agentless", "many checks have failed together, so no instance is deregistered yet");
+}
+
+Task<JobResult> CheckLeader::write_due(JobRun run) {
+  scan_slice();
+  const ReportChecks batch{ledger_.take_due(ttl_time())};
+  show_gauges();
+  if (batch.reports.empty()) {
+    is_write_failing_ = false;
+    if (!scans_.empty()) co_return Nanos{};
+    co_return ledger_.size() == 0 ? when_woken : timer_period;
+  }
+  const auto outcome = co_await parts_.replica.propose_as_leader(Command{.body = batch});
+  if (run.is_cancelled()) co_return JobResult();
+  is_write_failing_ = !outcome;
+  for (const CheckReport& report : batch.reports) {
+    refresh(parts_.reader.open().rows(), report.node, report.check_id);
+    if (outcome && !report.deregisters) writes_.add();
+    if (!report.deregisters || ledger_.find(check_key(report.node, report.check_id)) != nullptr)
+      continue;
+    deregistered_.add();
+    log_info("agentless", "deregistered the service of check {} on node {}: critical for too long",
+             in_quotes(report.check_id), in_quotes(report.node));
+  }
+  ledger_.finish(ttl_time());
+  written_.notify_all();
+  if (!outcome) co_return fail("Failed to write the results of checks", outcome.error());
+  co_return outcome->done ? Nanos{} : timer_period;
+}
+
+api::AgentlessReport CheckLeader::report() const {
+  api::AgentlessReport report{
+      .is_name_taken = options_.services && is_agentless_name_taken(parts_.reader.open().rows()),
+      .held_deregistrations = ledger_.held()};
+  for (const auto& [node, checks] : unrunnable_) {
+    if (report.unrunnable.size() == reported_nodes_max) break;
+    report.unrunnable.push_back(
+        {node, checks.size(), checks.begin()->first, checks.begin()->second});
+  }
+  return report;
+}
+
+}  // namespace conclave::daemon::agentless

@@ -1,0 +1,63 @@
+#pragma once
+
+/// The records of RpcMethod::report_checks, which passes heartbeats on to the leader.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "api/model/field.h"
+
+namespace conclave::daemon::agentless {
+
+/// Numbers are part of the protocol.
+enum class Beat : std::uint8_t { unknown = 0, renewed = 1, has_no_ttl = 2 };
+
+}  // namespace conclave::daemon::agentless
+
+template <>
+inline constexpr std::uint64_t conclave::api::enum_end<conclave::daemon::agentless::Beat> = 3;
+
+namespace conclave::daemon::agentless {
+
+struct Heartbeat {
+  std::string check_id;
+  /// The service that the client may write. A check of another service counts as unknown.
+  std::string service;
+  std::string status;
+  std::string output;
+
+  static constexpr auto fields() {
+    using api::field;
+    using H = Heartbeat;
+    return api::FieldTable{field(1, "CheckID", &H::check_id), field(2, "Service", &H::service),
+                           field(3, "Status", &H::status), field(4, "Output", &H::output)};
+  }
+};
+
+struct HeartbeatCall {
+  std::vector<Heartbeat> heartbeats;
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Heartbeats", &HeartbeatCall::heartbeats)};
+  }
+};
+
+struct HeartbeatAnswer {
+  Beat beat = Beat::unknown;
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Beat", &HeartbeatAnswer::beat)};
+  }
+};
+
+/// One for each heartbeat, in their order.
+struct HeartbeatAnswers {
+  std::vector<HeartbeatAnswer> answers;
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Answers", &HeartbeatAnswers::answers)};
+  }
+};
+
+}  // namespace conclave::daemon::agentless

@@ -1,0 +1,60 @@
+#pragma once
+
+/// What clients of /v1/agent do to services without an agent, on the request path. As on an agent,
+/// they need permissions only on the service, and an unknown ID is ErrorCode::not_found. Call these
+/// on the context's loop.
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agent/rules/status.h"
+#include "api/model/agent_check.h"
+#include "api/model/agent_service.h"
+#include "api/model/agentless.h"
+#include "daemon/agentless/heartbeats.h"
+#include "daemon/request/context.h"
+#include "daemon/request/requester.h"
+
+namespace conclave::daemon::agentless {
+
+/// The context and the client of one request. Both outlive the operation.
+struct Access {
+  AccessContext* context;
+  const Requester* requester;
+};
+
+// --- writes.cc
+
+/// A server calls this at its start, so that the metric exists before it counts.
+Counter& address_changes(Metrics& metrics);
+/// False if the setting is off, or another node has the reserved name.
+bool takes_registrations(AccessContext& context);
+/// Returns a warning for the client, or "".
+Task<Result<std::string>> register_service(Access access, api::ServiceDefinition service,
+                                           bool replaces_checks);
+Task<Result<void>> register_check(Access access, api::CheckDefinition check);
+Task<Result<void>> remove_service(Access access, std::string id);
+Task<Result<void>> remove_check(Access access, std::string id);
+Task<Result<void>> set_maintenance(Access access, std::string service_id, bool enable,
+                                   std::string reason);
+Task<Result<void>> send_heartbeat(Access access, Heartbeats* heartbeats, std::string check_id,
+                                  agent::CheckResult result);
+
+// --- reads.cc. Without a leader, these read this server's own state.
+
+/// Looks at this server's own state, whoever asks. nullopt if the node is not the cluster's.
+std::optional<api::NodeService> stored_service(AccessContext& context, const std::string& id);
+std::optional<api::HealthCheck> stored_check(AccessContext& context, const std::string& id);
+
+Task<Result<std::optional<api::AgentInstance>>> read_instance(Access access, std::string id);
+Task<Result<std::vector<api::AgentInstance>>> read_instances(Access access, std::string name);
+/// `identity` identifies what `render` does.
+Task<Result<api::AgentListing>> list_services(Access access, std::string identity,
+                                              api::AgentListing::Render<api::NodeService> render);
+Task<Result<api::AgentListing>> list_checks(Access access, std::string identity,
+                                            api::AgentListing::Render<api::HealthCheck> render);
+/// Returns when the instance or the client's permissions have changed, or after `timeout`.
+Task<Result<void>> await_change(Access access, api::NodeService known, Nanos timeout);
+
+}  // namespace conclave::daemon::agentless

@@ -1,0 +1,164 @@
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/core/text.h"
+#include "daemon/agentless/operations.h"
+#include "daemon/request/path.h"
+#include "daemon/request/read.h"
+#include "daemon/request/watch/awaited_evaluation.h"
+#include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/checks.h"
+#include "daemon/tables/key.h"
+#include "daemon/tables/row.h"
+#include "daemon/tables/services.h"
+
+namespace conclave::daemon::agentless {
+namespace {
+
+/// The form in which a large read hands its instances over.
+struct Instances {
+  std::vector<api::AgentInstance> all;
+  static constexpr auto fields() { return api::FieldTable{api::field(1, "All", &Instances::all)}; }
+};
+
+/// An agent answers without a leader, so a server does too.
+Task<Result<void>> await_best_state(Access access) {
+  if (!access.context->replica.leader().leader_id.empty()) {
+    if (co_await catch_up(access.context, access.requester)) co_return Result<void>();
+  }
+  co_return co_await catch_up(access.context, access.requester, Consistency::stale);
+}
+
+api::AgentInstance with_checks(const ReadRows& rows, api::NodeService service) {
+  api::AgentInstance instance{std::move(service), {}};
+  for (const std::string_view owner : {std::string_view(), std::string_view(instance.service.id)}) {
+    visit_service_checks(rows, api::agentless_node, owner, [&](const api::HealthCheck& check) {
+      instance.checks.push_back(check);
+      return true;
+    });
+  }
+  return instance;
+}
+
+Task<Result<std::shared_ptr<const std::string>>> evaluate_text(Access access, std::string identity,
+                                                               AnyQuery query) {
+  CONCLAVE_CO_TRY(co_await await_best_state(access));
+  const auto found = co_await evaluate_anywhere(access.context, access.requester,
+                                                "agentless " + identity, std::move(query));
+  if (found->error) co_return std::unexpected(*found->error);
+  co_return found->body.text;
+}
+
+bool may_list(const api::Grant& grant, const api::NodeService& service) {
+  return grant.allows(api::Resource::service, api::Level::read, service.service);
+}
+bool may_list(const api::Grant& grant, const api::HealthCheck& check) {
+  return check.service_id.empty()
+             ? grant.allows(api::Resource::node, api::Level::read, check.node)
+             : grant.allows(api::Resource::service, api::Level::read, check.service_name);
+}
+
+/// The query's text is the listing's members, and one last byte that says whether it is filtered.
+template <class Row>
+Task<Result<api::AgentListing>> list_rows(Access access, Table table, std::string identity,
+                                          api::AgentListing::Render<Row> render) {
+  AnyQuery query = [table, render](const PermittedRows& rows, ListOutput& output) {
+    api::AgentListing listing;
+    if (has_agentless_node(rows.all())) {
+      visit_rows<Row>(rows.all(), name_key(table, api::agentless_node), [&](const Row& row) {
+        if (may_list(rows.grant(), row)) {
+          listing.add(render(row));
+        } else {
+          listing.is_filtered = true;
+        }
+        return true;
+      });
+    }
+    output.text() = std::move(listing.members) + (listing.is_filtered ? '1' : '0');
+    return Evaluation{};
+  };
+  CONCLAVE_CO_TRY_ASSIGN(const auto text,
+                         co_await evaluate_text(access, std::move(identity), std::move(query)));
+  co_return api::AgentListing{text->substr(0, text->size() - 1), text->back() == '1'};
+}
+
+}  // namespace
+
+std::optional<api::NodeService> stored_service(AccessContext& context, const std::string& id) {
+  const ReadSnapshot state = whole_state(context);
+  if (!has_agentless_node(state.rows())) return std::nullopt;
+  return find_service(state.rows(), api::agentless_node, id);
+}
+
+std::optional<api::HealthCheck> stored_check(AccessContext& context, const std::string& id) {
+  const ReadSnapshot state = whole_state(context);
+  if (!has_agentless_node(state.rows())) return std::nullopt;
+  return find_check(state.rows(), api::agentless_node, id);
+}
+
+Task<Result<std::optional<api::AgentInstance>>> read_instance(Access access, std::string id) {
+  AccessContext& context = *access.context;
+  if (!context.settings->agentless_services && !stored_service(context, id)) co_return std::nullopt;
+  CONCLAVE_CO_TRY(co_await await_best_state(access));
+  auto service = stored_service(context, id);
+  if (!service) co_return std::nullopt;
+  CONCLAVE_CO_TRY(check_permission(context, *access.requester, api::Resource::service,
+                                   api::Level::read, service->service));
+  co_return with_checks(whole_state(context).rows(), std::move(*service));
+}
+
+Task<Result<std::vector<api::AgentInstance>>> read_instances(Access access, std::string name) {
+  AnyQuery query = [name](const PermittedRows& permitted, ListOutput& output) {
+    if (auto may = permitted.check(api::Resource::service, api::Level::read, name); !may)
+      return Evaluation::refused(std::move(may).error());
+    const ReadRows& rows = permitted.all();
+    Instances found;
+    if (!has_agentless_node(rows)) return Evaluation{};
+    visit_rows<ServiceRef>(rows, name_key(Table::services_by_name, name, api::agentless_node),
+                           [&](const ServiceRef& ref) {
+                             // Permissions tell names apart by case, unlike the index.
+                             auto service = find_service(rows, ref.node, ref.id);
+                             if (service && service->service == name)
+                               found.all.push_back(with_checks(rows, std::move(*service)));
+                             return true;
+                           });
+    api::append_record(output.text(), found);
+    return Evaluation{};
+  };
+  CONCLAVE_CO_TRY_ASSIGN(const auto text,
+                         co_await evaluate_text(access, "instances " + name, std::move(query)));
+  co_return text == nullptr ? Instances{}.all : decode_row<Instances>(*text).all;
+}
+
+Task<Result<api::AgentListing>> list_services(Access access, std::string identity,
+                                              api::AgentListing::Render<api::NodeService> render) {
+  return list_rows<api::NodeService>(access, Table::services, "services " + identity,
+                                     std::move(render));
+}
+
+Task<Result<api::AgentListing>> list_checks(Access access, std::string identity,
+                                            api::AgentListing::Render<api::HealthCheck> render) {
+  return list_rows<api::HealthCheck>(access, Table::checks, "checks " + identity,
+                                     std::move(render));
+}
+
+Task<Result<void>> await_change(Access access, api::NodeService known, Nanos timeout) {
+  AccessContext& context = *access.context;
+  if (stored_service(context, known.id) != known) co_return Result<void>();
+  const auto query = [id = known.id](const PermittedRows& rows, ListOutput&) {
+    const auto service = find_service(rows, api::agentless_node, id);
+    return Evaluation{.index = service ? service->modify_index : 0, .index_is_identity = true};
+  };
+  const std::string name = to_lower_ascii(known.service);
+  AwaitedEvaluation change(context.loop);
+  subscribe(context, change,
+            {.identity = fmt::format("agentless instance {} {}{}", name.size(), name, known.id),
+             .interest = wait_for(TopicKind::service, name),
+             .query = PermittedQuery(context, *access.requester, query)},
+            {.index = known.modify_index, .deadline = context.clock.boot_now() + timeout}, false);
+  co_await change.wait(timeout);
+  co_return access.requester->cancellation.check(context.clock.boot_now());
+}
+
+}  // namespace conclave::daemon::agentless

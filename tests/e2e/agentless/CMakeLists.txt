@@ -1,0 +1,2 @@
+# Services without an agent, and the checks of external nodes, on real servers.
+conclave_process_test(NAME agentless_services SCRIPT services_test.py)

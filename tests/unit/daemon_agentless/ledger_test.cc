@@ -1,0 +1,182 @@
+#include "daemon/agentless/ledger.h"
+
+#include <gtest/gtest.h>
+
+#include <map>
+#include <string>
+
+namespace conclave::daemon::agentless {
+namespace ledger_test {
+
+using namespace std::chrono_literals;
+using enum agent::CheckStatus;
+
+/// A ledger with a catalog that takes every report at once.
+class Ledger : public testing::Test {
+ protected:
+  void add(const std::string& id, TrackedCheck check) {
+    check.id = id;
+    check.service = "web";
+    ledger.track(id, catalog[id] = std::move(check), now);
+  }
+  /// Adds passing checks with the IDs "0" and up, which deregister after a minute.
+  void add_probes(int count) {
+    for (int i = 0; i < count; ++i)
+      add(std::to_string(i), {.interval = 10s, .deregister_after = 1min, .stored = {passing, ""}});
+  }
+  void observe(int from, int to, agent::CheckStatus status) {
+    for (int i = from; i < to; ++i) ledger.observe(std::to_string(i), {status, ""}, now);
+  }
+  void store(const CheckReport& report) {
+    if (report.deregisters) {
+      catalog.erase(report.check_id);
+      return ledger.forget(report.check_id);
+    }
+    TrackedCheck& check = catalog.at(report.check_id);
+    check.stored = {agent::parse_status(report.status).value(), report.output};
+    ledger.track(report.check_id, check, now);
+  }
+  /// Lets time pass in seconds. Returns the number of reports.
+  int pass(Nanos time) {
+    int count = 0;
+    for (const Nanos end = now + time;; now += 1s) {
+      for (const CheckReport& report : ledger.take_due(now)) {
+        store(report);
+        ++count;
+      }
+      ledger.finish(now);
+      if (now >= end) return count;
+    }
+  }
+
+  CheckLedger ledger{Rng(1)};
+  std::map<std::string, TrackedCheck> catalog;
+  Nanos now = 1000s;
+};
+
+TEST_F(Ledger, heartbeats_write_nothing_until_they_stop) {
+  add("a", {.ttl = 10s, .stored = {passing, "ok"}});
+  for (int i = 0; i < 100; ++i) {
+    EXPECT_EQ(pass(9s), 0);
+    ledger.observe("a", {passing, "ok"}, now);
+    EXPECT_TRUE(ledger.is_settled("a"));
+  }
+  EXPECT_EQ(pass(10s), 1);
+  EXPECT_EQ(catalog["a"].stored.output, "TTL expired (last output before timeout follows): ok");
+  EXPECT_EQ(pass(1h), 0);
+}
+
+TEST_F(Ledger, a_new_leader_does_not_rewrite_an_expired_check) {
+  add("a", {.ttl = 10s, .stored = {critical, "TTL expired"}});
+  EXPECT_EQ(pass(10min), 0);
+}
+
+TEST_F(Ledger, a_change_of_output_alone_waits_for_the_update_interval) {
+  add("a", {.interval = 10s, .stored = {passing, "1"}});
+  ledger.observe("a", {passing, "2"}, now);
+  EXPECT_EQ(pass(149s), 0);
+  ledger.observe("a", {passing, "3"}, now);
+  EXPECT_EQ(pass(302s), 1);
+  EXPECT_EQ(catalog["a"].stored.output, "3");
+  ledger.set_update_interval({});
+  ledger.observe("a", {passing, "4"}, now);
+  EXPECT_EQ(pass(0s), 1);
+}
+
+TEST_F(Ledger, a_heartbeat_that_crosses_an_expiry_is_written_after_it) {
+  add("a", {.ttl = 10s, .stored = {passing, ""}});
+  const auto expiry = ledger.take_due(now += 10s);
+  ASSERT_EQ(expiry.size(), 1U);
+  ledger.observe("a", {passing, ""}, now);
+  EXPECT_FALSE(ledger.is_settled("a"));
+  store(expiry.front());
+  ledger.finish(now);
+  EXPECT_EQ(pass(0s), 1);
+  EXPECT_EQ(catalog["a"].stored.status, passing);
+}
+
+TEST_F(Ledger, a_failed_write_is_repeated_and_batches_are_bounded) {
+  add_probes(200);
+  observe(0, 200, warning);
+  EXPECT_EQ(ledger.take_due(now).size(), check_reports_max);
+  ledger.finish(now);
+  EXPECT_EQ(pass(1s), 200);
+}
+
+TEST_F(Ledger, a_new_definition_forgets_results_and_another_change_of_the_row_does_not) {
+  add("a", {.version = 1, .interval = 10s, .stored = {critical, "down"}});
+  ledger.observe("a", {critical, "down"}, now);
+  add("a", {.version = 1, .interval = 10s, .stored = {passing, ""}});
+  EXPECT_EQ(pass(0s), 1);
+  add("a", {.version = 2, .interval = 10s, .stored = {passing, ""}});
+  EXPECT_EQ(pass(0s), 0);
+}
+
+TEST_F(Ledger, an_instance_is_deregistered_even_if_its_output_never_changes) {
+  add("a", {.interval = 10s, .deregister_after = 1min, .stored = {critical, "down"}});
+  ledger.observe("a", {critical, "down"}, now);
+  EXPECT_EQ(pass(59s), 0);
+  EXPECT_EQ(pass(1s), 1);
+  EXPECT_TRUE(catalog.empty());
+}
+
+TEST_F(Ledger, registering_again_restarts_the_ttl_and_the_time_to_deregistration) {
+  add("a", {.ttl = 10s, .deregister_after = 1min});
+  pass(50s);
+  ledger.restart_ttl("a", now);
+  pass(59s);
+  EXPECT_EQ(catalog.size(), 1U);
+  pass(1s);
+  EXPECT_TRUE(catalog.empty());
+}
+
+TEST_F(Ledger, the_guard_holds_only_mass_failures) {
+  struct Case {
+    int checks;
+    int failing;
+    bool holds;
+  };
+  for (const Case& one : {Case{4, 4, false}, Case{5, 5, true}, Case{20, 9, false},
+                          Case{20, 10, true}, Case{100, 30, false}, Case{100, 31, true}}) {
+    ledger = CheckLedger(Rng(1));
+    catalog.clear();
+    add_probes(one.checks);
+    observe(0, one.failing, critical);
+    pass(2min);
+    EXPECT_EQ(std::ssize(catalog), one.checks - (one.holds ? 0 : one.failing)) << one.failing;
+    EXPECT_EQ(static_cast<int>(ledger.held()), one.holds ? one.failing : 0);
+  }
+}
+
+TEST_F(Ledger, after_a_long_outage_every_instance_gets_time_to_recover) {
+  add_probes(20);
+  observe(0, 20, critical);
+  pass(2h);
+  observe(0, 18, passing);
+  pass(50s);
+  EXPECT_EQ(catalog.size(), 20U);
+  observe(18, 19, passing);
+  pass(20s);
+  EXPECT_EQ(catalog.size(), 19U);
+  EXPECT_EQ(ledger.held(), 0U);
+}
+
+TEST_F(Ledger, the_guard_gives_way_after_an_hour_if_other_checks_pass) {
+  add_probes(20);
+  observe(0, 10, critical);
+  pass(1h);
+  EXPECT_EQ(catalog.size(), 20U);
+  pass(2min);
+  EXPECT_EQ(catalog.size(), 10U);
+}
+
+TEST_F(Ledger, heartbeats_do_not_hide_that_all_probes_fail) {
+  add_probes(5);
+  for (int i = 0; i < 50; ++i) add("t" + std::to_string(i), {.ttl = 1h, .stored = {passing, ""}});
+  observe(0, 5, critical);
+  pass(2min);
+  EXPECT_EQ(ledger.held(), 5U);
+}
+
+}  // namespace ledger_test
+}  // namespace conclave::daemon::agentless
