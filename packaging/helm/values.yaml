@@ -20,6 +20,12 @@ secretVersion: ""
 # Nodes and services can be discovered without a token, which DNS needs.
 anonymousDiscovery: true
 
+agentless:
+  # A service that is registered at any server belongs to the cluster (docs/agentless.md). By
+  # default a new install has it, and an upgrade keeps what the release had. Tools that only render
+  # templates cannot tell the two apart: with existingSecret, they need true here.
+  services: null
+
 # For every object and pod.
 commonLabels: {}
 

@@ -50,6 +50,9 @@ bootstrap_expect: {{ $root.Values.server.replicas }}
 # A pod that is away comes back with its volume, so autopilot must not remove it.
 autopilot: {min_quorum: {{ $root.Values.server.replicas }}}
 ui_config: {enabled: true}
+{{- if include "conclave.agentlessServices" $root }}
+agentless: {services: true}
+{{- end }}
 {{- end }}
 {{- end }}
 

@@ -86,3 +86,23 @@ securityContext: {{ include "conclave.override" (list $context .Values.securityC
   valueFrom:
     secretKeyRef: {name: {{ include "conclave.secret" (first .) | quote }}, key: {{ last . }}}
 {{- end }}
+
+{{/*
+"true" or "". Without a value, a running release keeps its setting. `helm template` calls every
+release new and finds no object, so there an existingSecret may belong to an old release.
+*/}}
+{{- define "conclave.agentlessServices" -}}
+{{- $isOn := (.Values.agentless).services }}
+{{- if not (kindIs "bool" $isOn) }}
+  {{- $name := print (include "conclave.name" .) "-server" }}
+  {{- $isOn = .Release.IsInstall }}
+  {{- with (lookup "v1" "ConfigMap" .Release.Namespace $name).data }}
+    {{- $isOn = (get . "chart.json" | fromJson).agentless }}
+  {{- else }}
+    {{- if and $isOn .Values.existingSecret }}
+      {{- $isOn = lookup "v1" "Secret" .Release.Namespace .Values.existingSecret }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- if $isOn }}true{{ end }}
+{{- end }}

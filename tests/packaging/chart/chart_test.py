@@ -110,6 +110,18 @@ class Chart(unittest.TestCase):
             self.assertNotEqual(before[name]["spec"]["template"], after[name]["spec"]["template"])
         self.assertRegex(" ".join(after.keys() - before.keys()), r"^Job/\S+$")
 
+    def test_only_a_new_install_turns_agentless_services_on_by_itself(self):
+        def is_on(values, *flags):
+            config = render(values, flags=flags)["ConfigMap/conclave-server"]["data"]["chart.json"]
+            return '"agentless":{"services":true}' in config
+
+        self.assertTrue(is_on({}))
+        self.assertFalse(is_on({}, "--is-upgrade"))
+        self.assertFalse(is_on({"agentless": None}, "--is-upgrade"))
+        self.assertFalse(is_on({"existingSecret": "own"}))
+        self.assertFalse(is_on({"agentless": {"services": False}}))
+        self.assertTrue(is_on({"agentless": {"services": True}}, "--is-upgrade"))
+
     def test_values_that_cannot_work_are_refused(self):
         for values, message in (
                 ({"etcd": {"enabled": True, "tls": {"clientCertificates": True}}}, "secretName"),

@@ -27,11 +27,12 @@ HELM = shutil.which("helm", path=f"{ROOT}/build/helm/bin:{os.environ['PATH']}")
 HOOK_DEADLINE_S = 150
 
 
-def render(values=None, chart=CHART):
+def render(values=None, chart=CHART, flags=()):
     """The objects by "Kind/name". Raises ValueError with Helm's message."""
     if HELM is None:
         raise unittest.SkipTest("helm is missing (scripts/deps test installs it with micromamba)")
-    ran = subprocess.run([HELM, "template", "conclave", chart, "--namespace=trial", "--values=-"],
+    ran = subprocess.run([HELM, "template", "conclave", chart, "--namespace=trial", "--values=-",
+                          *flags],
                          input=json.dumps(values or {}), capture_output=True, text=True,
                          check=False)
     if ran.returncode:
