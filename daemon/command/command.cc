@@ -12,7 +12,7 @@ bool any_needs_discovery_level(const std::vector<api::HealthCheck>& checks) {
 }
 
 bool needs_discovery_level(const Register& command) {
-  return (command.service && has_discovery_fields(*command.service)) ||
+  return command.agentless || (command.service && has_discovery_fields(*command.service)) ||
          any_needs_discovery_level(command.checks);
 }
 
@@ -52,9 +52,6 @@ std::uint64_t feature_level_of(const CommandBody& body) {
         }
         if constexpr (std::same_as<T, RenewLock>) {
           if (command.confirms != 0) level = release_0_3_level;
-        }
-        if constexpr (std::same_as<T, Register>) {
-          if (command.agentless) return discovery_level;
         }
         if constexpr (std::same_as<T, TakeTask>) {
           if (command.is_waiting) level = release_0_3_level;

@@ -8,6 +8,7 @@
 #include "api/codec/writer.h"
 #include "api/model/agent_catalog.h"
 #include "base/core/text.h"
+#include "daemon/agentless/catalog_writes.h"
 #include "daemon/federation/federation.h"
 #include "daemon/http/bodies.h"
 #include "daemon/http/federation/routing.h"
@@ -241,6 +242,9 @@ Task<api::Response> catalog::register_node(ServerContext* context, Requester req
   api::FieldWarnings warnings;
   auto command = parse_register(request.body, *context->settings, warnings);
   if (!command.has_value()) return refuse_or_pass_on(context, std::move(request), command.error());
+  auto warning = agentless::check_catalog_write(*context, *command, request.body);
+  if (!warning) return answered(api::error_response(warning.error()));
+  if (!warning->empty()) api::add_warning(warnings, std::move(*warning));
   return commit_body(context, std::move(requester), std::move(request), std::move(*command),
                      std::move(warnings));
 }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "api/codec/writer.h"
+#include "daemon/agentless/catalog_writes.h"
 #include "daemon/http/bodies.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
@@ -143,6 +144,8 @@ Task<api::Response> txn::run(ServerContext* context, Requester requester, api::R
     co_return co_await answer_reads(context, std::move(requester), std::move(request),
                                     std::move(parsed->txn));
   }
+  const auto valid = agentless::check_catalog_write(*context, parsed->txn, request.body);
+  if (!valid) co_return api::error_response(valid.error());
   auto command = make_command(request, std::move(parsed->txn));
   if (!command.has_value()) co_return api::error_response(command.error());
   auto outcome =

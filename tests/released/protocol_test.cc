@@ -96,6 +96,7 @@ void unset_later(daemon::Restore& restore) {
   restore.revision_floor = 0;
   restore.rules.reset();
 }
+void unset_later(daemon::Register& registration) { registration.agentless.reset(); }
 void unset_later(api::ClusterSecurity& security) {
   security.rotation = {};
   security.next_sealed_key = {};
