@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "api/model/agentless.h"
 #include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
@@ -118,7 +119,7 @@ std::string explain_check(const api::HealthCheck& check, const std::string& whos
     return fmt::format(
         "{} is in maintenance mode{}: \"{}\". To end it, run `conclave maint -disable{}` on {}.",
         whose, when, printable(check.notes), command,
-        check.node == "agentless" ? "any server" : printable(check.node));
+        check.node == api::agentless_node ? "any server" : printable(check.node));
   }
   const std::string& name = check.name.empty() ? check.check_id : check.name;
   return fmt::format("{} is failing: check \"{}\" is {}{}, {}.", whose, printable(name),

@@ -38,6 +38,13 @@ std::string explain_omissions(const std::vector<api::ServiceEntry>& instances) {
   return text;
 }
 
+/// DNS and `pick` also count an instance that xDS cannot use.
+bool is_healthy_with_weight(const api::ServiceEntry& instance) {
+  const auto endpoint = api::endpoint_of(instance);
+  return endpoint || (endpoint.error() != api::NoTraffic::critical &&
+                      endpoint.error() != api::NoTraffic::zero_weight);
+}
+
 std::string explain_zones(const std::vector<api::ServiceEntry>& instances) {
   struct ZoneCount {
     std::size_t healthy = 0;
@@ -48,7 +55,7 @@ std::string explain_zones(const std::vector<api::ServiceEntry>& instances) {
     const auto& locality = instance.service.locality;
     ZoneCount& count = zones[locality ? to_lower_ascii(locality->zone) : ""];
     ++count.registered;
-    if (api::endpoint_of(instance) != std::unexpected(api::NoTraffic::critical)) ++count.healthy;
+    if (is_healthy_with_weight(instance)) ++count.healthy;
   }
   if (zones.size() == 1) return "";
   std::vector<std::string> sufficient;

@@ -28,6 +28,8 @@ export function zoneHealth(instances: Instance[], zone: string) {
   const own = instances.filter(
     (one) => one.Service.Locality?.Zone.toLowerCase() === zone.toLowerCase(),
   );
-  const healthy = own.filter((one) => worst(one.Checks) !== 'critical').length;
+  const healthy = own.filter(
+    (one) => !['critical', 'weight'].includes(noTraffic(one) ?? ''),
+  ).length;
   return { healthy, all: own.length, isEnough: healthy > 0 && 2 * healthy >= own.length };
 }
