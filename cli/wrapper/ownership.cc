@@ -5,13 +5,22 @@
 #include <algorithm>
 
 #include "agent/rules/status.h"
+#include "base/core/text.h"
 
 namespace conclave::cli {
 namespace {
 
 constexpr std::string_view wrapper_check_prefix = "conclave-run:";
 
+std::string_view run_of(std::string_view check_id) {
+  return check_id.substr(check_id.rfind(':') + 1);
+}
+
 }  // namespace
+
+std::string name_of_run(Nanos began, std::string_view random) {
+  return fmt::format("{:016x}{}", began.count(), encode_hex(random));
+}
 
 api::ServiceDefinition wrapped_service(const WrapperOptions& options, std::string_view run) {
   api::ServiceDefinition service = options.service;
@@ -36,7 +45,7 @@ Ownership ownership_of(std::span<const api::HealthCheck> checks, std::string_vie
     } else if (check.check_id.starts_with(agent::service_maintenance_prefix)) {
       found.has_our_maintenance = check.notes == drain_reason(check_id);
     } else if (check.check_id.starts_with(wrapper_check_prefix) &&
-               found.owner == Owner::no_wrapper) {
+               found.owner == Owner::no_wrapper && run_of(check.check_id) > run_of(check_id)) {
       found.owner = Owner::other_wrapper;
     }
   }

@@ -3,7 +3,8 @@
 /// Which wrapper an instance belongs to. Each run of a wrapper gives its TTL check a new ID, and
 /// its registration replaces all other checks of the instance. So a new wrapper never inherits a
 /// passing status or a maintenance, and an old wrapper's heartbeats never reach its successor.
-/// Pure.
+/// A wrapper gives way only to a later run, because a restore brings back the checks of earlier
+/// ones. Pure.
 
 #include <cstdint>
 #include <span>
@@ -16,12 +17,16 @@
 
 namespace conclave::cli {
 
-/// The instance with its TTL check, which is critical. `run` is unique to this run of the wrapper.
+/// Names a run that begins at this Unix time. The names of later runs sort behind it.
+std::string name_of_run(Nanos began, std::string_view random);
+
+/// The instance with its TTL check, which is critical. `run` comes from name_of_run().
 api::ServiceDefinition wrapped_service(const WrapperOptions& options, std::string_view run);
 
 /// The reason for the maintenance that the wrapper with this check enables.
 std::string drain_reason(std::string_view check_id);
 
+/// `no_wrapper` includes the runs that began before this one.
 enum class Owner : std::uint8_t { no_wrapper, this_wrapper, other_wrapper };
 
 struct Ownership {

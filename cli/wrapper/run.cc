@@ -12,7 +12,6 @@
 
 #include "agent/checks/probes.h"
 #include "base/core/printable.h"
-#include "base/core/text.h"
 #include "base/net/wildcard.h"
 #include "base/run/clock.h"
 #include "base/run/random.h"
@@ -33,7 +32,7 @@ constexpr Nanos deregistration_wait_max = std::chrono::seconds(3);
 /// Signals within this time count as one: timeout(1) signals both its child and its group.
 constexpr Nanos repeated_signal_time = std::chrono::milliseconds(100);
 constexpr std::uint64_t probe_output_max = 1024;
-constexpr std::size_t run_id_bytes = 6;
+constexpr std::size_t run_id_bytes = 3;
 
 class Wrapper {
  public:
@@ -41,8 +40,9 @@ class Wrapper {
       : terminal_(terminal),
         options_(options),
         registration_(loop_, terminal, client,
-                      wrapped_service(options, encode_hex(random_bytes(run_id_bytes))), changed_,
-                      [this](std::string_view sentence) { say(sentence); }) {
+                      wrapped_service(options, name_of_run(system_clock().wall_now(),
+                                                           random_bytes(run_id_bytes))),
+                      changed_, [this](std::string_view sentence) { say(sentence); }) {
     add_signals(signals_, std::array{SIGINT, SIGTERM});
     add_signals(signals_, forwarded_signals);
   }

@@ -59,6 +59,16 @@ TEST(Ownership, the_checks_of_an_instance_show_its_owner) {
     EXPECT_EQ(ownership_of(one.first, ours), one.second) << &one - cases;
 }
 
+TEST(Ownership, the_restored_check_of_an_earlier_run_is_no_owner) {
+  const auto id_at = [](int second, std::string_view random) {
+    return registered(name_of_run(std::chrono::seconds(second), random)).check->check_id;
+  };
+  const std::string earlier = id_at(4, "z");
+  const std::string later = id_at(5, "a");
+  EXPECT_EQ(ownership_of(Checks{check(earlier)}, later).owner, Owner::no_wrapper);
+  EXPECT_EQ(ownership_of(Checks{check(later)}, earlier).owner, Owner::other_wrapper);
+}
+
 TEST(Ownership, an_instance_is_withdrawn_once_it_is_critical_gone_or_replaced) {
   const std::pair<Checks, bool> cases[] = {
       {{check(ours)}, false},
