@@ -118,6 +118,8 @@ Result<Register> service_registration(api::ServiceDefinition service, bool repla
   if (service.address.empty())
     return refuse(
         "Missing service Address: a service without an agent has no node to take it from");
+  if (!std::in_range<std::uint16_t>(service.port))
+    return refuse(fmt::format("Invalid Port: it must be 0 to 65535, not {}", service.port));
   if (service.checks.size() > agentless_checks_max)
     return refuse(fmt::format("Invalid Checks: at most {} are allowed", agentless_checks_max));
   Register command = registration_on_node();

@@ -11,6 +11,7 @@
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/path.h"
 #include "daemon/request/write.h"
+#include "daemon/state/agentless.h"
 #include "daemon/tables/agentless/check_definitions.h"
 
 namespace conclave::daemon::agentless {
@@ -21,6 +22,15 @@ Task<Result<void>> commit_once(Access access, CommandBody body) {
   Command command{.body = std::move(body), .request_id = server_request_id()};
   CONCLAVE_CO_TRY(co_await commit(access.context, access.requester, std::move(command)));
   co_return Result<void>();
+}
+
+/// The state machine refuses a taken ID too, but its refusals are answered with 500.
+Task<Result<void>> commit_registration(Access access, Register command) {
+  std::string objection = check_ids_objection(whole_state(*access.context).rows(), command);
+  Result<void> done = co_await commit_once(access, std::move(command));
+  if (!done && done.error().code == ErrorCode::failed && !objection.empty())
+    co_return refuse(std::move(objection));
+  co_return done;
 }
 
 /// Looks the ID up in a current state. A server whose setting is off still serves the IDs that it
@@ -66,7 +76,7 @@ Task<Result<std::string>> register_service(Access access, api::ServiceDefinition
                                                                 context.settings->datacenter));
   const api::NodeService wanted = command.service.value_or(api::NodeService{});
   CONCLAVE_CO_TRY_ASSIGN(const auto before, co_await look_up(access, stored_service, wanted.id));
-  CONCLAVE_CO_TRY(co_await commit_once(access, std::move(command)));
+  CONCLAVE_CO_TRY(co_await commit_registration(access, std::move(command)));
   if (!before || (before->address == wanted.address && before->port == wanted.port)) co_return "";
   const std::string warning = fmt::format(
       "service ID {} moved from {} port {} to {} port {}; each instance needs an ID of its own",
@@ -86,7 +96,7 @@ Task<Result<void>> register_check(Access access, api::CheckDefinition check) {
     co_return fail(ErrorCode::not_found, "ServiceID \"" + service_id + "\" does not exist");
   }
   CONCLAVE_CO_TRY_ASSIGN(Register command, check_registration(std::move(check)));
-  co_return co_await commit_once(access, std::move(command));
+  co_return co_await commit_registration(access, std::move(command));
 }
 
 Task<Result<void>> remove_service(Access access, std::string id) {

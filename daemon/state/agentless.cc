@@ -33,7 +33,7 @@ std::string ensure_agentless_node(Step& step, const std::string& datacenter) {
 /// Registering again must not make a healthy check flap.
 void keep_result(const ReadRows& rows, api::HealthCheck& check) {
   const auto before = find_check(rows, check.node, check.check_id);
-  if (!before || !equal_ignoring_case(before->service_id, check.service_id)) return;
+  if (!before) return;
   check.status = before->status;
   check.output = before->output;
 }
@@ -98,8 +98,19 @@ bool apply_report(Step& step, const CheckReport& report) {
 
 }  // namespace
 
+std::string check_ids_objection(const ReadRows& rows, const Register& command) {
+  for (const api::HealthCheck& check : command.checks) {
+    const auto before = find_check(rows, api::agentless_node, check.check_id);
+    if (!before || equal_ignoring_case(before->service_id, check.service_id)) continue;
+    return "Invalid check: CheckID " + in_quotes(check.check_id) +
+           " belongs to another instance; without an agent, IDs are cluster-wide";
+  }
+  return {};
+}
+
 std::string register_agentless(Step& step, Register command) {
   CONCLAVE_ASSERT(command.agentless.has_value());
+  if (std::string error = check_ids_objection(step.rows(), command); !error.empty()) return error;
   const std::string node(api::agentless_node);
   if (std::string error = ensure_agentless_node(step, command.node.datacenter); !error.empty())
     return error;

@@ -14,6 +14,10 @@ namespace conclave::daemon {
 /// A registration is refused if it would leave its instance with more checks than this.
 inline constexpr std::size_t agentless_checks_max = 64;
 
+/// Why the registration's checks cannot have their IDs, or "". An agent would move a check to the
+/// new instance. Here that would leave an instance of another host without a check, and so passing.
+std::string check_ids_objection(const ReadRows& rows, const Register& command);
+
 /// Carries out a registration that has Register::agentless. Returns why not, or "".
 std::string register_agentless(Step& step, Register command);
 

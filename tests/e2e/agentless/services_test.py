@@ -225,6 +225,7 @@ class OneServer(Case):
     def test_bad_definitions_change_nothing(self):
         server = self.start()
         self.refused(register(server, "bad", Address=""), 400, "Address")
+        self.refused(register(server, "bad", Port=70_000), 400, "Port")
         self.refused(register(server, "bad", {"Args": ["true"], "Interval": "1s"}), 400, "Args")
         for field, value in ("TCP", "no port"), ("OSService", "unit"), ("ScriptArgs", ["true"]):
             body = external("n", "bad", {field: value})
@@ -239,6 +240,15 @@ class OneServer(Case):
         probed = self.ok(server.put("/v1/catalog/register",
                                     external("n", "db", {}, **{"external-probe": "true"})))
         self.assertIn("external-probe", probed.headers["X-Conclave-Warning"])
+
+    def test_no_instance_takes_the_check_of_another(self):
+        server, check = self.start(), {"CheckID": "health", "TTL": "10m"}
+        self.ok(register(server, "first", check))
+        self.refused(register(server, "second", check), 400, "CheckID")
+        self.ok(register(server, "third"))
+        self.refused(server.put("/v1/agent/check/register",
+                                {**check, "Name": "health", "ServiceID": "third"}), 400, "CheckID")
+        self.assertEqual((health(server, "first"), nodes_of(server, "second")), (["critical"], []))
 
     def test_the_guard_keeps_instances_that_fail_together(self):
         server = self.start()
