@@ -9,10 +9,15 @@
 #include "daemon/agentless/definitions.h"
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/checks.h"
 #include "daemon/tables/nodes.h"
 
 namespace conclave::daemon::agentless {
 namespace {
+
+constexpr std::string_view lost_meta_warning =
+    "the node no longer has the metadata external-node, so its checks are not run any more; "
+    "repeat NodeMeta, or set SkipNodeUpdate";
 
 constexpr std::string_view agent_only_fields[] = {"ScriptArgs", "DockerContainerID", "AliasNode",
                                                   "AliasService", "OSService"};
@@ -84,7 +89,11 @@ Result<std::string> check_catalog_write(AccessContext& context, const Register& 
       command.skip_node_update ? find_node(state.rows(), command.node.node) : std::nullopt;
   if (!kept) CONCLAVE_TRY(check_node_name(settings, state.rows(), command.node.node));
   const api::Node& node = kept ? *kept : command.node;
-  if (!settings.external_checks || !is_external_node(state.rows(), node)) return "";
+  if (!settings.external_checks) return "";
+  if (!is_external_node(state.rows(), node)) {
+    const auto before = find_node(state.rows(), node.node);
+    return std::string(before && is_external_node(state.rows(), *before) ? lost_meta_warning : "");
+  }
   if (!command.checks.empty()) CONCLAVE_TRY(check_dropped_fields(json));
   for (const api::HealthCheck& check : command.checks) CONCLAVE_TRY(check_external(check));
   return std::string(asks_for_external_probe(node) ? external_probe_warning : "");
@@ -105,6 +114,21 @@ Result<void> check_catalog_write(AccessContext& context, const Txn& txn, std::st
     CONCLAVE_TRY(check_external(*op.check));
   }
   return {};
+}
+
+void keep_probed_statuses(AccessContext& context, Register& command) {
+  if (!context.settings->external_checks) return;
+  const ReadSnapshot state = whole_state(context);
+  for (api::HealthCheck& check : command.checks) {
+    if (!check.status.empty() || !check.definition.ttl.empty()) continue;
+    const auto before = find_check(state.rows(), command.node.node,
+                                   check.check_id.empty() ? check.name : check.check_id);
+    if (!before || before->definition != check.definition ||
+        before->service_id != check.service_id || !definition_version(state.rows(), *before))
+      continue;
+    check.status = before->status;
+    check.output = before->output;
+  }
 }
 
 }  // namespace conclave::daemon::agentless

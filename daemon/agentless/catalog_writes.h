@@ -22,4 +22,8 @@ Result<std::string> check_catalog_write(AccessContext& context, const Register& 
                                         std::string_view json);
 Result<void> check_catalog_write(AccessContext& context, const Txn& txn, std::string_view json);
 
+/// Gives each check without a Status its stored one, if the cluster probes it by the same
+/// definition. Otherwise a tool that repeats its registrations would make healthy checks flap.
+void keep_probed_statuses(AccessContext& context, Register& command);
+
 }  // namespace conclave::daemon::agentless

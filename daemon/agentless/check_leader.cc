@@ -152,8 +152,14 @@ void CheckLeader::adopt(const ReadRows& rows, const api::HealthCheck& row, bool 
   const auto version =
       is_own || options_.external_checks ? definition_version(rows, row) : std::nullopt;
   if (!version) {
-    const bool is_lost = is_own && needs_definition(row);
-    return drop(row.node, row.check_id, is_lost ? "its definition is missing" : "");
+    if (is_own && needs_definition(row))
+      return drop(row.node, row.check_id, "its definition is missing");
+    if (!is_own && describes_a_check(row.definition) &&
+        ledger_.find(check_key(row.node, row.check_id)) != nullptr) {
+      log_warn("agentless", "check {} is no longer run: {} has ceased to be an external node",
+               in_quotes(row.check_id), in_quotes(row.node));
+    }
+    return drop(row.node, row.check_id);
   }
   auto own = is_own ? find_check_definition(rows, row.check_id) : std::nullopt;
   Result<api::CheckDefinition> check = own ? std::move(*own) : external_definition(row);

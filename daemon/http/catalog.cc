@@ -245,6 +245,7 @@ Task<api::Response> catalog::register_node(ServerContext* context, Requester req
   auto warning = agentless::check_catalog_write(*context, *command, request.body);
   if (!warning) return answered(api::error_response(warning.error()));
   if (!warning->empty()) api::add_warning(warnings, std::move(*warning));
+  agentless::keep_probed_statuses(*context, *command);
   return commit_body(context, std::move(requester), std::move(request), std::move(*command),
                      std::move(warnings));
 }

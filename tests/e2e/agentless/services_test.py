@@ -250,6 +250,20 @@ class OneServer(Case):
                                 {**check, "Name": "health", "ServiceID": "third"}), 400, "CheckID")
         self.assertEqual((health(server, "first"), nodes_of(server, "second")), (["critical"], []))
 
+    def test_a_repeated_registration_keeps_the_status_and_a_lost_mark_is_announced(self):
+        server, backend = self.start(), Backend(self)
+        body = external("n", "db", backend.check)
+        del body["Check"]["Status"]
+        self.ok(server.put("/v1/catalog/register", body))
+        self.becomes(server, "db", ["passing"])
+        before = server.get("/v1/health/checks/db").json()
+        self.ok(server.put("/v1/catalog/register", body))
+        self.assertEqual(server.get("/v1/health/checks/db").json(), before)
+
+        bare = self.ok(server.put("/v1/catalog/register", {"Node": "n", "Address": "127.0.0.1"}))
+        self.assertIn("external-node", bare.headers["X-Conclave-Warning"])
+        eventually(lambda: "is no longer run" in server.log(), "the leader logs nothing")
+
     def test_the_guard_keeps_instances_that_fail_together(self):
         server = self.start()
         closed = {"TCP": f"127.0.0.1:{free_port()}", "Interval": "1s",
