@@ -14,6 +14,9 @@ namespace {
 constexpr std::size_t cached_zones_max = 16;
 /// About what a stream keeps for a name besides its copies: one here, and one for each type.
 constexpr std::size_t name_overhead_bytes = 512;
+/// The last quarter of the watches is kept for streams with at most so many names, such as those of
+/// gRPC, which has one for each target. So a stream with thousands cannot lock them out.
+constexpr std::size_t few_names_max = 16;
 
 }  // namespace
 
@@ -31,12 +34,14 @@ Subscriptions::~Subscriptions() {  // NOLINT(bugprone-exception-escape)
 }
 
 api::GrpcResult<void> Subscriptions::add(WatchList& list, std::string service) {
-  auto watch = watches_->subscribe({token_, std::move(service)}, exchange_);
+  const std::size_t all = watches_->watches_max();
+  const std::size_t limit = names_.size() <= few_names_max ? all : all / 4 * 3;
+  auto watch = watches_->subscribe({token_, std::move(service)}, exchange_, limit);
   if (watch == nullptr) {
     return api::fail_call(api::GrpcCode::resource_exhausted,
                           fmt::format("xDS clients already watch {} pairs of service and token "
                                       "here",
-                                      watches_->watches_max()));
+                                      limit));
   }
   list.push_back(std::move(watch));
   return {};

@@ -99,10 +99,11 @@ Watches::Watches(Loop& loop, HttpApi& http, std::size_t watches_max, Metrics& me
       watches_max_(watches_max),
       count_(metrics.gauge("conclave.xds.watches", "Blocking queries that xDS streams share")) {}
 
-std::shared_ptr<Watch> Watches::subscribe(Watch::Key key, api::Exchange& subscriber) {
+std::shared_ptr<Watch> Watches::subscribe(Watch::Key key, api::Exchange& subscriber,
+                                          std::size_t limit) {
   auto found = watches_.find(key);
   if (found == watches_.end()) {
-    if (is_stopped_ || running_ >= watches_max_) return nullptr;
+    if (is_stopped_ || running_ >= limit) return nullptr;
     api::Request request = query_of(key, 0);
     attribute_to(request, subscriber.request);
     const auto watch = std::make_shared<Watch>(loop_, key);

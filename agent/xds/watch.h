@@ -61,9 +61,9 @@ class Watches : public std::enable_shared_from_this<Watches> {
   /// `http` must exist until stop().
   Watches(Loop& loop, HttpApi& http, std::size_t watches_max, Metrics& metrics);
 
-  /// nullptr if that would begin more than watches_max(). The first query of a new watch counts as
-  /// a request of the subscriber's client.
-  std::shared_ptr<Watch> subscribe(Watch::Key key, api::Exchange& subscriber);
+  /// nullptr if that would begin more than `limit` watches. The first query of a new watch counts
+  /// as a request of the subscriber's client.
+  std::shared_ptr<Watch> subscribe(Watch::Key key, api::Exchange& subscriber, std::size_t limit);
   void unsubscribe(Watch& watch, api::Exchange& subscriber);
   std::size_t watches_max() const { return watches_max_; }
   /// Ends all queries. No new one begins afterwards.

@@ -210,7 +210,8 @@ constexpr Rule node_table[] = {
      "That node logs each client's reason.", "conclave monitor"},
     {"xds_limit_reached", Severity::warning, Kind::node, each_node<xds_limit_reached>,
      "{1} exceeded a limit on {0} in the last 10 minutes. Such a client gets no new services.",
-     "That node logs the client and the limit. Give the client a token that reads fewer services.",
+     "That node logs the client and the limit. Let the client ask for fewer names, or give an "
+     "Envoy a token that reads fewer services.",
      "conclave monitor"},
     {"background_job_failing", Severity::warning, Kind::node, background_job_failing,
      "Background jobs on {0} keep failing: {1}.", "That node logs the error once a minute.",

@@ -210,6 +210,17 @@ class Streams(unittest.TestCase):
             self.expect(lambda name=gauge: self.metric(self.agent, name), 0)
         eventually(lambda: "xds_limit_reached" in self.problems(self.agent), "no problem")
 
+    def test_streams_with_many_names_leave_room_for_those_with_few(self):
+        self.register("modest", 81)
+        with AdsClient(f"127.0.0.1:{self.agent.ports['grpc']}") as first:
+            first.subscribe(ENDPOINTS, [f"a{number}" for number in range(2000)])
+            self.expect(lambda: self.metric(self.agent, "conclave_xds_watches"), 2000)
+            second = self.client(self.agent)
+            second.subscribe(ENDPOINTS, [f"b{number}" for number in range(1000)])
+            self.expect(lambda: second.status, CODE.RESOURCE_EXHAUSTED)
+            self.expect_ports(self.client(self.agent).subscribe(ENDPOINTS, ["modest"]), "modest",
+                              [81])
+
     def test_nothing_is_sent_without_a_server_and_a_stopping_server_ends_its_streams(self):
         self.register("lasting", 1)
         direct, relayed = (self.client(node).subscribe(ENDPOINTS, ["lasting"])
