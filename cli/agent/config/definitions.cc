@@ -197,12 +197,22 @@ Result<void> look_at_ports(const Definition& given) {
   return valid ? valid : fail(place_of_service(service), valid.error());
 }
 
+/// The number of the default port, or else of the first. 0 if the service has a port of its own.
+std::int64_t fallback_port(const Definition& given) {
+  const auto read = decode<GivenPorts>(fitted<GivenPorts>(given));
+  if (!read || read->ports.empty() || given.object.find("port") != nullptr) return 0;
+  const std::int64_t port = api::default_port(0, read->ports);
+  return port != 0 ? port : read->ports.front().port;
+}
+
 }  // namespace
 
 Definition without_invalid_ports(Definition service, std::vector<std::string>& warnings) {
   if (service.object.find("ports") == nullptr) return service;
   if (const Result<void> valid = look_at_ports(service); !valid) {
     warnings.push_back(valid.error().message + ", so the service has no named ports");
+    if (const std::int64_t port = fallback_port(service); port > 0 && port <= UINT16_MAX)
+      service.object.if_object()->emplace_back("port", JsonValue(port));
     std::erase_if(*service.object.if_object(), [](const JsonValue::Member& member) {
       return equal_ignoring_case(member.first, "ports");
     });

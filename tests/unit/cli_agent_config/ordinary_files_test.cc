@@ -229,6 +229,13 @@ TEST_F(OrdinaryFiles, invalid_ports_of_a_service_only_give_a_warning) {
   }
 }
 
+TEST_F(OrdinaryFiles, a_service_with_invalid_named_ports_still_gets_a_port) {
+  const auto config = load_text(R"({"service":{"name":"w","ports":[{"name":"a","port":81}]}})");
+  ASSERT_TRUE(config) << config.error().message;
+  EXPECT_EQ(config->services.at(0).port, 81);
+  EXPECT_EQ(config->warnings.size(), 1u);
+}
+
 TEST_F(OrdinaryFiles, a_key_that_would_change_where_traffic_goes_gives_a_warning) {
   const std::pair<const char*, const char*> rows[] = {
       {R"("service":{"name":"w","connect":{"sidecar_service":{}}})", "Connect has no effect"},
