@@ -20,7 +20,7 @@ namespace {
 /// A critical instance is explained by its checks.
 constexpr std::array<std::pair<api::NoTraffic, std::string_view>, 3> traffic_reasons = {{
     {api::NoTraffic::zero_weight, "the weight for the current status is 0"},
-    {api::NoTraffic::no_port, "no port is registered"},
+    {api::NoTraffic::no_port, "no valid port is registered"},
     {api::NoTraffic::no_ip_address, "the address is not an IP address"},
 }};
 
@@ -58,20 +58,13 @@ std::string explain_zones(const std::vector<api::ServiceEntry>& instances) {
     if (is_healthy_with_weight(instance)) ++count.healthy;
   }
   if (zones.size() == 1) return "";
-  std::vector<std::string> sufficient;
-  std::vector<std::string> short_of_instances;
+  std::string text;
   for (const auto& [zone, count] : zones) {
     if (zone.empty()) continue;
-    (api::zone_has_enough(count.healthy, count.registered) ? sufficient : short_of_instances)
-        .push_back(fmt::format("{} ({} of {} healthy)", zone, count.healthy, count.registered));
-  }
-  std::string text;
-  if (!sufficient.empty()) {
-    text +=
-        fmt::format(" Clients that prefer their zone use no other in {}.", in_words(sufficient));
-  }
-  if (!short_of_instances.empty()) {
-    text += fmt::format(" Clients in {} use all zones.", in_words(short_of_instances));
+    text += fmt::format(
+        " Zone {} has {} of {} healthy, so clients that prefer it use {}.", printable(zone),
+        count.healthy, count.registered,
+        api::zone_has_enough(count.healthy, count.registered) ? "no other zone" : "all zones");
   }
   return text;
 }

@@ -54,7 +54,7 @@ TEST_F(WhyShell, healthy_instances_without_traffic_are_explained) {
   EXPECT_EQ(run({"why", "web"}), 0) << err();
   EXPECT_TRUE(out().ends_with(
       " xDS clients do not get c on host-7 (10.0.0.7:80): the weight for the current status is 0."
-      " xDS clients do not get b on host-7 (10.0.0.7:0): no port is registered."
+      " xDS clients do not get b on host-7 (10.0.0.7:0): no valid port is registered."
       " xDS clients do not get a on host-7 (db.example:80): the address is not an IP address.\n"))
       << out();
 }
@@ -65,8 +65,8 @@ TEST_F(WhyShell, zones_say_where_their_clients_go) {
               placed("b", R"("Port":81,"Locality":{"Zone":"west"})", "critical") + "]");
   EXPECT_EQ(run({"why", "web"}), 0) << err();
   EXPECT_TRUE(
-      out().ends_with(" Clients that prefer their zone use no other in east (1 of 1 healthy)."
-                      " Clients in west (0 of 1 healthy) use all zones.\n"))
+      out().ends_with(" Zone east has 1 of 1 healthy, so clients that prefer it use no other zone."
+                      " Zone west has 0 of 1 healthy, so clients that prefer it use all zones.\n"))
       << out();
 }
 
