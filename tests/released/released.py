@@ -9,7 +9,7 @@
                                       TTL, history), `shelves` (prefix retention, a token bucket,
                                       a fenced write), `trails` (version chains, the changes of
                                       an instance whose node is gone), `versions` (catalog
-                                      history) or `calendar` (a restore, and a calendar job)
+                                      history) or `level-9` (see released_level9.py)
 
 The archived server was killed with entries in its log, so a check also replays that release's log.
 """
@@ -31,6 +31,7 @@ sys.path.insert(0, str(HERE.parent / "support"))
 
 import released_backups as backups
 import released_etcd as etcd
+import released_level9 as level9
 import zookeeper_released as zookeeper
 from server_process import ServerProcess, free_port, wait_until
 
@@ -69,7 +70,6 @@ STREAM = "/v1/stream?on=service:gone&after=1&once"
 ONCE_READS = ["/v1/once/nightly", LOCKS + "labelled", "/v1/history/key/purged"]
 MIRROR_READS = ["/v1/operator/datacenters", "/v1/kv/mirrored/a"]
 # Since feature level 9.
-CALENDAR_READS = ["/v1/once/invoices"]
 # Fields that describe the running process, not the data. Secrets are not in snapshots; the reader
 # token's responses show that they still work.
 VOLATILE = {"Output", "LTime", "Status", "CreateIndex", "ModifyIndex", "Datacenters", "SecretID",
@@ -89,6 +89,8 @@ class Server(ServerProcess):
             zookeeper.open_port(self)
         if backups.BACKUP in paths:
             self.config.update(backups.CONFIG)
+        if level9.AGENTLESS in paths:
+            self.config.update(level9.CONFIG)
 
     def etcd(self, path, body):
         """Returns the status and the response."""
@@ -280,14 +282,6 @@ def run_jobs(server):
     server.change("DELETE", "/v1/history/key/purged")
 
 
-def run_calendar_job(server):
-    server.change("PUT", "/v1/snapshot?grace=0s", server.get("/v1/snapshot").body)
-    begin = "/v1/once/invoices?per=month&zone=Europe/Berlin&offset=4h&host=web-1&label=cron&retry"
-    for exit_code in (1, 0):
-        fence = server.change("PUT", begin).json()
-        server.change("PUT", f"/v1/once/invoices/end?fence={fence}&exit={exit_code}")
-
-
 def mirror_another(server):
     """Links to a datacenter that is gone afterwards, and mirrors a key and a service."""
     with Server([], {**CLOSED, "datacenter": "dc2"}) as other:
@@ -324,7 +318,7 @@ PARTS = {
     "tasks": (put_tasks, TASK_READS),
     "shelves": (fill_shelf, SHELF_READS),
     "trails": (leave_trails, [HISTORY, f"{HISTORY}?before=12", "/v1/kv/app/color", STREAM]),
-    "calendar": (run_calendar_job, CALENDAR_READS),
+    "level-9": (level9.fill, level9.READS),
     "versions": (leave_versions, []),
 }
 
