@@ -69,7 +69,10 @@ void check(std::string_view bytes) {
   check_command(bytes, [](std::string_view text, const daemon::ServerSettings& settings) {
     return daemon::parse_session(text, settings, settings.node_name);
   });
-  check_command(bytes, daemon::parse_register);
+  check_command(bytes, [](std::string_view text, const daemon::ServerSettings& settings) {
+    api::FieldWarnings warnings;
+    return daemon::parse_register(text, settings, warnings);
+  });
   check_command(bytes, daemon::parse_deregister);
 }
 
