@@ -14,9 +14,10 @@
 namespace conclave::api {
 namespace {
 
+/// The service closes each connection. A client that is not told may use it for its next attempt.
 std::string answer(int status, const std::string& body = "", const std::string& headers = "") {
-  return fmt::format("HTTP/1.1 {} X\r\n{}Content-Length: {}\r\n\r\n{}", status, headers,
-                     body.size(), body);
+  return fmt::format("HTTP/1.1 {} X\r\nConnection: close\r\n{}Content-Length: {}\r\n\r\n{}", status,
+                     headers, body.size(), body);
 }
 
 std::string fault(int status, const std::string& code, const std::string& message = "Text.",
