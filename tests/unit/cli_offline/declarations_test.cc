@@ -32,7 +32,9 @@ class Declaration : public testing::TestWithParam<std::string> {
     std::istringstream name(command_.name);
     for (std::string word; name >> word;) words.push_back(word);
     for (const FlagSpec& flag : command_.flags) {
-      if (!flag.if_missing.empty()) words.push_back("-" + flag.name + "=x");
+      if (flag.if_missing.empty()) continue;
+      words.push_back("-" + flag.name + "=" +
+                      std::string(flag.choices.empty() ? "x" : flag.choices.front()));
     }
     words.insert(words.end(), flags.begin(), flags.end());
     words.insert(words.end(), count, "{word}");
