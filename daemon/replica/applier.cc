@@ -284,7 +284,8 @@ void Applier::state_replaced() {
     const ReadSnapshot snapshot = reader->open();
     changes->revision = stored_revision(snapshot.rows());
     changes->feature_level = feature_level(snapshot.rows());
-    context_.cluster_clock.applied(stored_cluster_time_ms(snapshot.rows()));
+    context_.cluster_clock.replaced(stored_cluster_time_ms(snapshot.rows()),
+                                    context_.running_time());
   }
   context_.metrics.applied_index.set(static_cast<double>(context_.applied().value));
   if (announce_) announce_(context_.applied().value, changes);

@@ -26,6 +26,12 @@ class ClusterClock {
   void applied(std::uint64_t cluster_time_ms) {
     applied_ms_ = std::max(applied_ms_, cluster_time_ms);
   }
+  /// A state with this time took the place of the present one. If it comes from an older cluster,
+  /// a leader counts on from there: the state's deadlines would otherwise wait for the difference.
+  void replaced(std::uint64_t cluster_time_ms, Nanos now) {
+    applied(cluster_time_ms);
+    if (lead_ && applied_ms_ > now_ms(now)) lead(now);
+  }
 
   std::uint64_t now_ms(Nanos now) const {
     if (!lead_) return applied_ms_;

@@ -91,6 +91,15 @@ TEST(GrowthGuard, reports_only_the_beginning_and_the_end_of_refusing) {
   EXPECT_FALSE(guard.sample(usage));
 }
 
+TEST(ClusterClock, a_leader_counts_on_from_the_later_time_of_a_restored_state) {
+  ClusterClock clock(0);
+  clock.lead(std::chrono::seconds(1));
+  clock.replaced(1'000, std::chrono::seconds(4));
+  EXPECT_EQ(clock.now_ms(std::chrono::seconds(5)), 4'000U);
+  clock.replaced(900'000, std::chrono::seconds(6));
+  EXPECT_EQ(clock.now_ms(std::chrono::seconds(7)), 901'000U);
+}
+
 TEST(ClusterClock, stands_still_unless_this_server_leads) {
   ClusterClock clock(500);
   EXPECT_EQ(clock.now_ms(seconds(10)), 500U);
