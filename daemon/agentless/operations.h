@@ -43,7 +43,7 @@ Task<Result<void>> send_heartbeat(Access access, Heartbeats* heartbeats, std::st
 
 // --- reads.cc. Without a leader, these read this server's own state.
 
-/// Looks at this server's own state, whoever asks. nullopt if the node is not the cluster's.
+/// Reads this server's state without a permission check. nullopt if the node is not the cluster's.
 std::optional<api::NodeService> stored_service(AccessContext& context, const std::string& id);
 std::optional<api::HealthCheck> stored_check(AccessContext& context, const std::string& id);
 
