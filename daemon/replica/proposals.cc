@@ -95,6 +95,12 @@ std::uint64_t Proposals::rows_in_log() const {
   return rows;
 }
 
+bool Proposals::has_restore_in_log() const {
+  // Nothing is appended behind a restore, and it has an entry to itself.
+  return !in_log_.empty() && !in_log_.rbegin()->second.proposals.empty() &&
+         std::holds_alternative<Restore>(in_log_.rbegin()->second.proposals.front().command.body);
+}
+
 void Proposals::withdraw(raft::Index index) {
   auto node = in_log_.extract(index);
   CONCLAVE_ASSERT(!node.empty());

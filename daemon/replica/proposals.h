@@ -95,6 +95,7 @@ class Proposals {
   void in_log(raft::Index index, ProposedEntry entry);
   /// The estimated work of the entries that wait to be applied.
   std::uint64_t rows_in_log() const;
+  bool has_restore_in_log() const;
   /// The entry was not appended after all: its proposals are the first in the queue again.
   void withdraw(raft::Index index);
   /// The entry at `index` was applied with `term`: returns what this server proposed as that very

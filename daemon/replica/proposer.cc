@@ -141,8 +141,11 @@ bool Proposer::has_room_for(const Proposal& proposal) const {
   return !is_heavy && is_within(4);
 }
 
+/// A restore can move the cluster time far ahead. An entry stamped before the restore is applied
+/// would then set deadlines that have already passed.
 bool Proposer::may_append() const {
-  return context_.host->accepts_proposal() && proposals_.rows_in_log() < rows_in_log_max;
+  return context_.host->accepts_proposal() && proposals_.rows_in_log() < rows_in_log_max &&
+         !proposals_.has_restore_in_log();
 }
 
 /// Whether a later write of the same agent has overtaken this one; if so, responds to the agent.

@@ -1,5 +1,6 @@
 /// Restore commands: held back while the restorer works, told to everybody when it is done.
 
+#include "daemon/state/state_machine.h"
 #include "daemon/tables/meta.h"
 #include "tests/unit/daemon_replica/fixture.h"
 
@@ -7,6 +8,7 @@ namespace conclave::daemon {
 namespace {
 
 const std::string some_id(64, 'a');
+constexpr std::uint64_t restored_time_ms = 1'000'000'000;
 
 /// Puts one key in the place of the state, when the test says so.
 class FakeRestorer : public Restorer {
@@ -21,6 +23,7 @@ class FakeRestorer : public Restorer {
       Meta meta = read_meta(batch->rows());
       meta.revision += 1000;
       batch->rows().put(meta_key(), api::encode_record(meta));
+      record_time({.cluster_time_ms = restored_time_ms, .wall_time = {}}, batch->rows());
       batch->commit(position);
       done();
     };
@@ -53,6 +56,8 @@ TEST_F(ReplicaRestoreTest, is_alone_in_its_entry) {
   propose(set_key("before"));
   propose(restore_command());
   propose(set_key("after"));
+  settle();
+  restorer.finish();
   settle();
   std::vector<std::size_t> sizes;
   for (const raft::Entry& entry : log.written) {
@@ -89,6 +94,20 @@ TEST_F(ReplicaRestoreTest, nothing_is_applied_before_it_is_done) {
   EXPECT_EQ(changes.front()->revision, (**restored)->revision);
   ASSERT_TRUE(*after && (*after)->has_value());
   EXPECT_EQ((**after)->revision, (**restored)->revision + 1);
+}
+
+TEST_F(ReplicaRestoreTest, a_write_that_arrives_meanwhile_gets_the_restored_time) {
+  start_with_restorer();
+  propose(restore_command());
+  settle();
+  const Answer meanwhile = propose(set_key("meanwhile"));
+  settle();
+  restorer.finish();
+  settle();
+  ASSERT_TRUE(*meanwhile && (*meanwhile)->has_value());
+  const auto last = api::decode_record<EntryPayload>(log.written.back().payload);
+  ASSERT_TRUE(last.has_value());
+  EXPECT_GE(last->cluster_time_ms, restored_time_ms);
 }
 
 TEST_F(ReplicaRestoreTest, reads_of_what_was_before_go_on) {
