@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::string_view lost_meta_warning =
     "the node no longer has the metadata external-node, so its checks are not run any more; "
-    "repeat NodeMeta, or set SkipNodeUpdate";
+    "repeat the metadata, or register with SkipNodeUpdate";
 
 constexpr std::string_view agent_only_fields[] = {"ScriptArgs", "DockerContainerID", "AliasNode",
                                                   "AliasService", "OSService"};
@@ -73,6 +73,24 @@ std::optional<api::Node> node_after(const ReadRows& rows, const Txn& txn, const 
   return node;
 }
 
+/// The warning for a write that leaves the node like this, or "".
+std::string node_warning(const ReadRows& rows, const api::Node& node) {
+  if (is_external_node(rows, node))
+    return std::string(asks_for_external_probe(node) ? external_probe_warning : "");
+  const auto before = find_node(rows, node.node);
+  return std::string(before && is_external_node(rows, *before) ? lost_meta_warning : "");
+}
+
+void keep_probed_status(const ReadRows& rows, const std::string& node, api::HealthCheck& check) {
+  if (!check.status.empty() || !check.definition.ttl.empty()) return;
+  const auto before = find_check(rows, node, check.check_id.empty() ? check.name : check.check_id);
+  if (!before || before->definition != check.definition || before->service_id != check.service_id ||
+      !definition_version(rows, *before))
+    return;
+  check.status = before->status;
+  check.output = before->output;
+}
+
 }  // namespace
 
 bool asks_for_external_probe(const api::Node& node) {
@@ -90,44 +108,46 @@ Result<std::string> check_catalog_write(AccessContext& context, const Register& 
   if (!kept) CONCLAVE_TRY(check_node_name(settings, state.rows(), command.node.node));
   const api::Node& node = kept ? *kept : command.node;
   if (!settings.external_checks) return "";
-  if (!is_external_node(state.rows(), node)) {
-    const auto before = find_node(state.rows(), node.node);
-    return std::string(before && is_external_node(state.rows(), *before) ? lost_meta_warning : "");
+  if (!command.checks.empty() && is_external_node(state.rows(), node)) {
+    CONCLAVE_TRY(check_dropped_fields(json));
+    for (const api::HealthCheck& check : command.checks) CONCLAVE_TRY(check_external(check));
   }
-  if (!command.checks.empty()) CONCLAVE_TRY(check_dropped_fields(json));
-  for (const api::HealthCheck& check : command.checks) CONCLAVE_TRY(check_external(check));
-  return std::string(asks_for_external_probe(node) ? external_probe_warning : "");
+  return node_warning(state.rows(), node);
 }
 
-Result<void> check_catalog_write(AccessContext& context, const Txn& txn, std::string_view json) {
-  if (txn.catalog_ops.empty()) return {};
+Result<std::string> check_catalog_write(AccessContext& context, const Txn& txn,
+                                        std::string_view json) {
+  if (txn.catalog_ops.empty()) return "";
   const ReadSnapshot state = whole_state(context);
+  std::string warning;
   bool has_seen_json = false;
   for (const CatalogOp& op : txn.catalog_ops) {
     if (!op.adds_to_state()) continue;
     if (op.node) CONCLAVE_TRY(check_node_name(*context.settings, state.rows(), op.node->node));
-    if (!op.check || !context.settings->external_checks) continue;
+    if (!context.settings->external_checks) continue;
+    if (op.node && warning.empty()) warning = node_warning(state.rows(), *op.node);
+    if (!op.check) continue;
     const auto node = node_after(state.rows(), txn, op.check->node);
     if (!node || !is_external_node(state.rows(), *node)) continue;
     if (!has_seen_json) CONCLAVE_TRY(check_dropped_fields(json));
     has_seen_json = true;
     CONCLAVE_TRY(check_external(*op.check));
   }
-  return {};
+  return warning;
 }
 
 void keep_probed_statuses(AccessContext& context, Register& command) {
   if (!context.settings->external_checks) return;
   const ReadSnapshot state = whole_state(context);
-  for (api::HealthCheck& check : command.checks) {
-    if (!check.status.empty() || !check.definition.ttl.empty()) continue;
-    const auto before = find_check(state.rows(), command.node.node,
-                                   check.check_id.empty() ? check.name : check.check_id);
-    if (!before || before->definition != check.definition ||
-        before->service_id != check.service_id || !definition_version(state.rows(), *before))
-      continue;
-    check.status = before->status;
-    check.output = before->output;
+  for (api::HealthCheck& check : command.checks)
+    keep_probed_status(state.rows(), command.node.node, check);
+}
+
+void keep_probed_statuses(AccessContext& context, Txn& txn) {
+  if (!context.settings->external_checks || txn.catalog_ops.empty()) return;
+  const ReadSnapshot state = whole_state(context);
+  for (CatalogOp& op : txn.catalog_ops) {
+    if (op.check && op.adds_to_state()) keep_probed_status(state.rows(), op.check->node, *op.check);
   }
 }
 

@@ -16,14 +16,16 @@ inline constexpr std::string_view external_probe_warning =
     "the node metadata external-probe is ignored: servers do not ping nodes; add a TCP check";
 bool asks_for_external_probe(const api::Node& node);
 
-// `json` is the request's body, which may have fields that the catalog does not store.
-/// Returns a warning for the client, or "".
+/// Returns a warning for the client, or "". `json` is the request's body, which may have fields
+/// that the catalog does not store.
 Result<std::string> check_catalog_write(AccessContext& context, const Register& command,
                                         std::string_view json);
-Result<void> check_catalog_write(AccessContext& context, const Txn& txn, std::string_view json);
+Result<std::string> check_catalog_write(AccessContext& context, const Txn& txn,
+                                        std::string_view json);
 
 /// Gives each check without a Status its stored one, if the cluster probes it by the same
 /// definition. Otherwise a tool that repeats its registrations would make healthy checks flap.
 void keep_probed_statuses(AccessContext& context, Register& command);
+void keep_probed_statuses(AccessContext& context, Txn& txn);
 
 }  // namespace conclave::daemon::agentless

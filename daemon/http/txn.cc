@@ -144,8 +144,10 @@ Task<api::Response> txn::run(ServerContext* context, Requester requester, api::R
     co_return co_await answer_reads(context, std::move(requester), std::move(request),
                                     std::move(parsed->txn));
   }
-  const auto valid = agentless::check_catalog_write(*context, parsed->txn, request.body);
-  if (!valid) co_return api::error_response(valid.error());
+  auto warning = agentless::check_catalog_write(*context, parsed->txn, request.body);
+  if (!warning) co_return api::error_response(warning.error());
+  if (!warning->empty()) api::add_warning(parsed->warnings, std::move(*warning));
+  agentless::keep_probed_statuses(*context, parsed->txn);
   auto command = make_command(request, std::move(parsed->txn));
   if (!command.has_value()) co_return api::error_response(command.error());
   auto outcome =

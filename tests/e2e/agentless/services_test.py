@@ -264,6 +264,20 @@ class OneServer(Case):
         self.assertIn("external-node", bare.headers["X-Conclave-Warning"])
         eventually(lambda: "is no longer run" in server.log(), "the leader logs nothing")
 
+    def test_a_transaction_keeps_the_status_and_announces_a_lost_mark_too(self):
+        server, backend = self.start(), Backend(self)
+        body = external("n", "db", backend.check)
+        del body["Check"]["Status"]
+        self.ok(server.put("/v1/catalog/register", body))
+        self.becomes(server, "db", ["passing"])
+        check = {"Verb": "set", "Check": {**body["Check"], "Node": "n"}}
+        (result,) = self.ok(server.put("/v1/txn", [{"Check": check}])).json()["Results"]
+        self.assertEqual(result["Check"]["Status"], "passing")
+
+        node = {"Verb": "set", "Node": {"Node": "n", "Address": "127.0.0.1"}}
+        bare = self.ok(server.put("/v1/txn", [{"Node": node}]))
+        self.assertIn("external-node", bare.headers["X-Conclave-Warning"])
+
     def test_the_guard_keeps_instances_that_fail_together(self):
         server = self.start()
         closed = {"TCP": f"127.0.0.1:{free_port()}", "Interval": "1s",
