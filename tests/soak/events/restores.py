@@ -138,7 +138,7 @@ def restore_part(run, rnd):
 
     def write_all(value):
         for connect in KEYSPACES.values():
-            with connect(run.site.client_token) as client:
+            with connect() as client:
                 insist(run.cluster, client.put, key, value)
     write_all(1)
     run.cluster.operate("snapshot", "save", file)
@@ -146,7 +146,7 @@ def restore_part(run, rnd):
     for name, connect in KEYSPACES.items():
         run.cluster.operate("snapshot", "restore", "-keyspace", name.replace("consul", "kv"),
                             "-match", f"{key}$", file)
-        with connect(run.site.client_token) as client:
+        with connect() as client:
             value = insist(run.cluster, client.get, key).value
         require(value == 1, "recoverability", f"the restored {name} key has the value {value}")
 
