@@ -15,8 +15,8 @@ from violations import require
 CONTROLS = "clients operator processes disks network"
 LIMIT_BYTES = 4_000_000
 # A quota counts as full from this ratio on, because no value of the first size fits any more.
-FULL_RATIO, SIZES = 0.95, (300_000, 20_000, 1000, 50)
-WRITES_PER_SIZE = 25
+FULL_RATIO, SIZES = 0.95, (300_000, 70_000, 16_000, 4000, 1000, 200, 50)
+WRITES_PER_SIZE = 15
 # A recount misses the writes that are under way when it begins.
 EXCESS_BYTES = 2 * SIZES[0]
 REFUSAL = r"quota exceeded for|database space exceeded|SystemError"
