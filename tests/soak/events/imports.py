@@ -20,6 +20,7 @@ def consul_moves_in(run, rnd):
     run.cluster.operate("snapshot", "save", "-format=consul", file)
     run.cluster.operate("snapshot", "restore", file)
     run.features.roll_back({})
+    run.discovery.register()  # The format has no definitions for the checks that the cluster runs.
     await_grace(run)
 
 
