@@ -149,6 +149,11 @@ Task<void> Link::renew() {
     co_return;
   }
   note_renewal(*standing);
+  // Otherwise all servers that the agent knows could be replaced before it next rebalances.
+  if (standing->configured_at != configured_at_) {
+    const auto greeted = co_await calls_.greet(address);
+    if (greeted) configured_at_ = standing->configured_at;
+  }
   if (!standing->passed_on) co_await find_better();
   ++looks_;
   looked_.notify_all();

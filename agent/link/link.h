@@ -42,7 +42,8 @@ class ServerCalls {
     /// the time until the next one. With zero, the agent follows LinkOptions::renew_period.
     Nanos renew_period{};
     Nanos renew_in{};
-    std::uint64_t restored_at = 0;  ///< Rises with each restore of the state.
+    std::uint64_t restored_at = 0;    ///< Rises with each restore of the state.
+    std::uint64_t configured_at = 0;  ///< Changes when a server is added, moved or removed.
   };
   virtual ~ServerCalls() = default;
   /// Asks which servers it knows, for the server list.
@@ -161,6 +162,7 @@ class Link final : public api::Upstream {
   std::function<void()> reached_;
   std::function<void()> restored_;
   std::uint64_t restored_at_ = 0;
+  std::uint64_t configured_at_ = 0;  ///< HoldState::configured_at when the servers were last asked.
   std::function<void()> moved_;
 
   std::string server_;  ///< In use; "" = none.

@@ -65,7 +65,10 @@ Task<Result<std::string>> LeasePassing::on_renew(api::RpcPeer peer, std::string 
   // The pace came with the same release as reasons. An agent that has yet to join retries that with
   // each renewal, so it keeps its own pace.
   if (peer.reads_reasons && reply.listed) reply.lease = lease_to_tell(now);
-  if (peer.reads_reasons) reply.restored_at = read_last_restore(snapshot.rows()).revision;
+  if (peer.reads_reasons) {
+    reply.restored_at = read_last_restore(snapshot.rows()).revision;
+    reply.configured_at = parts_.raft.configuration_index().value;
+  }
   if (reply.lease > Nanos{}) reply.renew_in = next_renewal_in(reply.lease, now, rng_.next());
   co_return api::encode_record(reply);
 }

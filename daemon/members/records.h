@@ -137,16 +137,20 @@ struct LeaseReply {
   /// setting. Releases before 0.4.0 cannot read these fields, and are not sent them.
   Nanos lease{};
   Nanos renew_in{};
-  std::uint64_t restored_at = 0;  ///< LastRestore::revision; like the two before it.
+  std::uint64_t restored_at = 0;    ///< LastRestore::revision; like the two before it.
+  std::uint64_t configured_at = 0;  ///< Log index of the last change of the servers; likewise.
 
   static constexpr auto fields() {
     using api::field;
     using L = LeaseReply;
-    return api::FieldTable{
-        field(1, "Listed", &L::listed),         field(2, "PassedOn", &L::passed_on),
-        field(3, "Members", &L::members),       field(4, "Security", &L::security),
-        field(5, "Lease", &L::lease),           field(6, "RenewIn", &L::renew_in),
-        field(7, "RestoredAt", &L::restored_at)};
+    return api::FieldTable{field(1, "Listed", &L::listed),
+                           field(2, "PassedOn", &L::passed_on),
+                           field(3, "Members", &L::members),
+                           field(4, "Security", &L::security),
+                           field(5, "Lease", &L::lease),
+                           field(6, "RenewIn", &L::renew_in),
+                           field(7, "RestoredAt", &L::restored_at),
+                           field(8, "ConfiguredAt", &L::configured_at)};
   }
 };
 

@@ -112,10 +112,10 @@ void unset_later(daemon::ProposeAnswers& all) {
   all.has_reasons = false;
   for (daemon::ProposeAnswer& answer : all.answers) answer.reason = Reason::none;
 }
-/// A server sends its pace and its last restore only to agents of release 0.4.0 or later.
+/// A server sends its pace and its last changes only to agents of release 0.4.0 or later.
 void unset_later(daemon::LeaseReply& reply) {
   reply.lease = reply.renew_in = {};
-  reply.restored_at = 0;
+  reply.restored_at = reply.configured_at = 0;
 }
 void unset_later(api::AclToken& token) { token.copied_from.clear(); }
 void unset_later(api::AclPolicy& policy) { policy.copied_from.clear(); }

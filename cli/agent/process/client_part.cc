@@ -207,7 +207,8 @@ Task<Result<agent::ServerCalls::HoldState>> ClientPart::renew(std::string addres
                       .members = reply->members,
                       .renew_period = period,
                       .renew_in = reply->renew_in,
-                      .restored_at = reply->restored_at};
+                      .restored_at = reply->restored_at,
+                      .configured_at = reply->configured_at};
 }
 
 bool ClientPart::has_recent_contact() const {

@@ -83,7 +83,8 @@ class FakeServers final : public api::LastingRpc, public ServerCalls {
                         .passed_on = passes_on[address],
                         .members = 3,
                         .renew_period = pace,
-                        .renew_in = pace};
+                        .renew_in = pace,
+                        .configured_at = configured_at};
   }
   Task<Result<void>> present(std::string) override {
     ++presented;
@@ -100,6 +101,7 @@ class FakeServers final : public api::LastingRpc, public ServerCalls {
   Nanos pace{};
   bool release = false;
   int presented = 0;
+  std::uint64_t configured_at = 0;
   int renewals = 0;
   int cancelled = 0;
 
@@ -215,6 +217,17 @@ TEST_F(LinkTest, a_large_fleet_is_patient_with_a_busy_server_and_backs_off) {
   EXPECT_EQ(fake.suspicions[0].second, 450ms);
   fake.release = true;
   ASSERT_TRUE(run_until([this] { return answer.has_value(); }));
+}
+
+TEST_F(LinkTest, asks_for_the_servers_once_after_each_change_of_them) {
+  connect();
+  for (const std::uint64_t index : {7U, 9U}) {
+    const std::size_t greetings = fake.greeted.size();
+    const int renewals = fake.renewals;
+    fake.configured_at = index;
+    ASSERT_TRUE(run_until([&] { return fake.renewals > renewals + 3; }));
+    EXPECT_EQ(fake.greeted.size(), greetings + 1);
+  }
 }
 
 TEST_F(LinkTest, new_addresses_are_tried_before_the_rest_of_the_old_ones) {
