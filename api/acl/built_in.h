@@ -13,6 +13,11 @@ namespace conclave::api {
 
 inline constexpr std::string_view read_only_policy_id = "00000000-0000-0000-0000-000000000002";
 
+/// The policy that `cluster secure` gives the anonymous token, so that discovery needs no token.
+inline constexpr std::string_view see_services = "see-services";
+inline constexpr std::string_view see_services_rules =
+    R"(node_prefix "" { policy = "read" } service_prefix "" { policy = "read" })";
+
 AclPolicy management_policy();
 AclPolicy read_only_policy();
 /// The anonymous token, whose secret is anonymous_secret. `now` is Unix time.

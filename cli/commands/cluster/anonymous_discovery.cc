@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "api/acl/built_in.h"
 #include "api/codec/writer.h"
 #include "api/model/acl.h"
 #include "base/core/text.h"
@@ -13,9 +14,7 @@
 namespace conclave::cli {
 namespace {
 
-constexpr std::string_view see_services = "see-services";
-constexpr std::string_view see_services_rules =
-    R"(node_prefix "" { policy = "read" } service_prefix "" { policy = "read" })";
+using api::see_services;
 
 std::string anonymous_token_path() {
   return fmt::format("/v1/acl/token/{}", api::anonymous_token_id);
@@ -34,7 +33,7 @@ Result<void> show_services_to_all(const AgentClient& client) {
   api::JsonObject(policy)
       .add("Name", see_services)
       .add("Description", std::string_view("Find nodes and services"))
-      .add("Rules", see_services_rules)
+      .add("Rules", api::see_services_rules)
       .end();
   const auto created = client.expect_ok("PUT", "/v1/acl/policy", {}, std::move(policy));
   const auto found =

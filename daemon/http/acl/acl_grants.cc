@@ -34,9 +34,8 @@ AclAnswer describe_grant(const AclView& view) {
   const auto token =
       live_token(view.rows, secret, view.now).value_or(api::anonymous_token(view.now));
   std::vector<std::string> rules;
-  for (api::AclPolicy& policy : parts_of(view.rows, token).policies) {
-    if (applies_in(policy, settings.datacenter)) rules.push_back(std::move(policy.rules));
-  }
+  for (api::AclPolicy& policy : effective_policies(view.rows, token, settings.grant_settings()))
+    rules.push_back(std::move(policy.rules));
   std::string json;
   api::JsonObject object(json);
   object.add("AccessorID", token.accessor_id)
@@ -84,8 +83,8 @@ Result<api::AclToken> token_of_path(const AclView& view, const std::string& id) 
 
 Result<std::vector<api::PolicyRule>> rules_of(const AclView& view, const api::AclToken& token) {
   std::vector<api::PolicyRule> rules;
-  for (const api::AclPolicy& policy : parts_of(view.rows, token).policies) {
-    if (!applies_in(policy, view.context.settings->datacenter)) continue;
+  const GrantSettings settings = view.context.settings->grant_settings();
+  for (const api::AclPolicy& policy : effective_policies(view.rows, token, settings)) {
     CONCLAVE_TRY_ASSIGN(const std::vector<api::Rule> parsed, api::parse_rules(policy.rules));
     for (const api::Rule& rule : parsed) rules.push_back({.policy = policy.name, .rule = rule});
   }

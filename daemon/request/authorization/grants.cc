@@ -42,11 +42,22 @@ void add_identities(const auto& holder, TokenParts& parts) {
   for (const auto& policy : holder.templated_policies) add_policy(parts, api::policy_of(policy));
 }
 
+bool applies_in(const api::AclPolicy& policy, std::string_view datacenter) {
+  const auto& only = policy.datacenters;
+  return only.empty() || std::ranges::find(only, datacenter) != only.end();
+}
+
+/// While everything is allowed by default, the read rules of `see-services` would only deny writes.
+bool is_dormant(const api::AclPolicy& policy, const api::AclToken& token,
+                const GrantSettings& settings) {
+  return settings.otherwise == api::Level::write && token.accessor_id == api::anonymous_token_id &&
+         policy.name == api::see_services && policy.rules == api::see_services_rules;
+}
+
 Result<api::SharedGrant> grant_of_holder(const ReadRows& rows, api::AclToken token,
                                          const GrantSettings& settings) {
   std::vector<api::Rule> rules;
-  for (const api::AclPolicy& policy : parts_of(rows, token).policies) {
-    if (!applies_in(policy, settings.datacenter)) continue;
+  for (const api::AclPolicy& policy : effective_policies(rows, token, settings)) {
     auto parsed = api::parse_rules(policy.rules);
     // Skipping the policy could give the token permissions that the policy denies.
     if (!parsed) return fail("policy " + policy.name, parsed.error());
@@ -71,11 +82,6 @@ api::SharedGrant grant_of_recovery_token(Nanos now) {
 
 }  // namespace
 
-bool applies_in(const api::AclPolicy& policy, std::string_view datacenter) {
-  const auto& only = policy.datacenters;
-  return only.empty() || std::ranges::find(only, datacenter) != only.end();
-}
-
 TokenParts parts_of(const ReadRows& rows, const api::AclToken& token) {
   TokenParts parts;
   for (const api::AclLink& link : token.roles) {
@@ -86,6 +92,15 @@ TokenParts parts_of(const ReadRows& rows, const api::AclToken& token) {
   add_identities(token, parts);
   for (const api::AclRole& role : parts.roles) add_identities(role, parts);
   return parts;
+}
+
+std::vector<api::AclPolicy> effective_policies(const ReadRows& rows, const api::AclToken& token,
+                                               const GrantSettings& settings) {
+  std::vector<api::AclPolicy> policies = parts_of(rows, token).policies;
+  std::erase_if(policies, [&](const api::AclPolicy& policy) {
+    return !applies_in(policy, settings.datacenter) || is_dormant(policy, token, settings);
+  });
+  return policies;
 }
 
 bool is_live(const ReadRows& rows, const api::AclToken& token, Nanos now) {

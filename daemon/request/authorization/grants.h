@@ -58,6 +58,8 @@ struct TokenParts {
   std::vector<api::AclRole> roles;
 };
 TokenParts parts_of(const ReadRows& rows, const api::AclToken& token);
-bool applies_in(const api::AclPolicy& policy, std::string_view datacenter);
+/// Those of its policies that decide what the token may do here.
+std::vector<api::AclPolicy> effective_policies(const ReadRows& rows, const api::AclToken& token,
+                                               const GrantSettings& settings);
 
 }  // namespace conclave::daemon

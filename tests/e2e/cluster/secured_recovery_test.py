@@ -283,6 +283,15 @@ class Identities(SecuredRecovery):
         self.server.start()
         self.run_command("cluster", "open", "-until", "known", "-yes", "-timeout", "50s")
 
+    def test_opening_until_known_lets_programs_without_a_token_register_again(self):
+        self.secure()
+        self.run_command("cluster", "open", "-until", "known", "-yes")
+        for host in (self.agent, self.server):
+            self.soon(lambda: host.put("/v1/agent/service/register", {"Name": "new"}).status == 200,
+                      f"{host.node} refuses the service")
+        self.soon(lambda: len(self.server.get("/v1/catalog/service/new").json()) == 2,
+                  "the service does not reach the catalog")
+
     def test_a_blocked_service_that_fails_leaves_dns_and_doctor_says_why(self):
         self.secure()
         policy = self.ask(self.server, "PUT", "/v1/acl/policy", {

@@ -47,6 +47,25 @@ TEST_F(GrantsTest, a_token_grants_what_its_policies_allow_in_this_datacenter) {
   EXPECT_TRUE((*grant("t"))->allows(Resource::operator_, Level::write));
 }
 
+TEST_F(GrantsTest, see_services_takes_nothing_from_the_anonymous_token) {
+  api::AclPolicy see{.id = "see",
+                     .name = std::string(api::see_services),
+                     .rules = std::string(api::see_services_rules)};
+  write(see);
+  api::AclToken anonymous = api::anonymous_token({});
+  anonymous.policies = {{.id = "see"}};
+  write(anonymous);
+  api::AclToken reader = token("reader");
+  reader.policies = anonymous.policies;
+  write(reader);
+  EXPECT_TRUE((*grant(""))->allows(Resource::service, Level::read, "web"));
+  EXPECT_FALSE((*grant(""))->allows(Resource::service, Level::write, "web"));
+  settings.otherwise = Level::write;
+  EXPECT_TRUE((*grant(""))->allows(Resource::service, Level::write, "web"));
+  EXPECT_TRUE((*grant(""))->allows(Resource::node, Level::write, "n"));
+  EXPECT_FALSE((*grant("reader"))->allows(Resource::service, Level::write, "web"));
+}
+
 TEST_F(GrantsTest, a_role_and_identities_grant_as_well) {
   write(api::AclRole{
       .id = "r", .name = "r", .policies = {{.id = "p"}}, .node_identities = {{"n", "dc1"}}});
