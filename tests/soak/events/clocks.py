@@ -30,14 +30,16 @@ def jump_about(server):
 @event("clocks")
 def leader_clock_jumps(run, rnd):
     """The leader's clock is an hour ahead, an hour behind and 30 days ahead, for 3 s each."""
-    jump_about(roles(run, rnd)[0])
+    with run.site.clock_jumps:
+        jump_about(roles(run, rnd)[0])
 
 
 @event("clocks", unless="single")
 def follower_clock_jumps(run, rnd):
     """Each follower's clock is an hour ahead, an hour behind and 30 days ahead, for 3 s each."""
-    for server in roles(run, rnd)[1]:
-        jump_about(server)
+    with run.site.clock_jumps:
+        for server in roles(run, rnd)[1]:
+            jump_about(server)
 
 
 @event("clocks processes", unless="single")

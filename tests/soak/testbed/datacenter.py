@@ -143,7 +143,9 @@ class Datacenter:
         return self.must("PUT", "/v1/acl/token", {"Policies": [{"ID": policy.json()["ID"]}]}).json()
 
     def join_flags(self):
-        """The flags that a node with an empty data directory needs."""
+        """The flags that a node with an empty data directory needs. Join tokens and certificates
+        expire, so a join waits until the clocks are right."""
         if not self.token:
             return []
-        return ["-join-token", self.operate("cluster", "join-token", "-server").split()[0]]
+        with self.site.clock_jumps:
+            return ["-join-token", self.operate("cluster", "join-token", "-server").split()[0]]

@@ -5,6 +5,7 @@ import base64
 import itertools
 import os
 import shutil
+import threading
 import time
 
 from testbed.datacenter import Datacenter
@@ -31,6 +32,7 @@ class Site:
         self.cluster = self.other = self.entrances = self._spare = None
         self.client_token = ""
         self.epoch = 1  # The epoch is even while the site is calm.
+        self.clock_jumps = threading.Lock()  # An event holds it while it makes clocks jump.
         self._turns = itertools.count()
 
     @staticmethod

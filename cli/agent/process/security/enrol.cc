@@ -15,6 +15,7 @@
 #include "base/core/host_port.h"
 #include "base/core/reason_text.h"
 #include "base/core/text.h"
+#include "base/core/utc.h"
 #include "base/net/dial.h"
 #include "base/net/repeats.h"
 #include "base/net/tls/certificates.h"
@@ -103,8 +104,9 @@ Task<Result<daemon::EnrolReply>> request_certificate(Loop* loop, Enrollee self,
                         is_verified](const TlsStream& tls) -> Result<std::string> {
     if (!is_verified && !tls.is_certified_by(request.ca, name)) {
       return fail(ErrorCode::denied,
-                  fmt::format("the peer at {} is not {} of the cluster that issued the join token",
-                              address, name));
+                  fmt::format("the peer at {} is not {} of the cluster that issued the join token, "
+                              "or this host's clock ({}) is wrong",
+                              address, name, format_utc(system_clock().wall_now())));
     }
     daemon::EnrolCall call = request.call;
     call.proof = {sign(request.key, daemon::enrolment_binding(tls))};
