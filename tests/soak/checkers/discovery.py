@@ -41,7 +41,7 @@ class Discovery(Checker):
         self.flapping = [self.place("flapping", AgentInstance, first)]
         self.dying = [self.place("dying", AgentInstance, second)]
         self.temporary = [self.place("new", AgentInstance, second)]
-        if self.site.program == self.site.binary:
+        if self.site.is_upgraded():
             self.place("steady", Instance)
             self.dying.append(self.place("dying", Instance))
             self.flapping.append(self.place("flapping", BeatingInstance))
