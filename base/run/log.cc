@@ -81,6 +81,7 @@ struct State {
       LogLevel::info};  ///< The lowest of `level` and the levels of all taps.
   std::atomic<bool> json{false};
   std::mutex stopping;          ///< Held throughout stop_log().
+  std::mutex ordering;          ///< Held to queue a line, so that all outputs have one order.
   std::shared_mutex mutex;      ///< Held shared to queue lines, exclusively to change the rest.
   std::vector<LogTap*> taps;    ///< Guarded by `mutex`.
   Outputs outputs;              ///< Empty unless the log runs. Guarded by `mutex`.
@@ -226,8 +227,11 @@ void write_log(LogLevel level, std::string_view component, std::string_view line
   if (level < state().level.load(std::memory_order_relaxed)) return;
   const std::string bytes =
       format_log_line(now, level, component, line, state().json.load(std::memory_order_relaxed));
-  for (const auto& output : state().outputs) output->add(level, bytes);
-  if (!state().outputs.empty()) return;
+  if (!state().outputs.empty()) {
+    const std::scoped_lock ordered(state().ordering);
+    for (const auto& output : state().outputs) output->add(level, bytes);
+    return;
+  }
   lock.unlock();
   write_to(STDERR_FILENO, bytes);
 }
