@@ -70,7 +70,9 @@ class RealServers(WithServer):
         self.assertEqual(without_config(read_tree(client)), without_config(nodes))
 
         create_every_kind(client, "/here")
-        eventually(lambda: not client.exists("/here/container-over"), "the container stays")
+        # An empty container stays for a minute.
+        eventually(lambda: not client.exists("/here/container-over"), "the container stays",
+                   deadline_s=180)
         before, exported = without_config(read_tree(client)), scratch_directory(self)
         print(self.conclave("export", "zookeeper", exported))
         number = client.create("/still/3/next-", flags=wire.SEQUENTIAL)
