@@ -108,9 +108,10 @@ std::string ServerState::note_refusal(const std::string& address, ClientPool poo
                   is_blocking ? limits.blocking_per_client_max : limits.connections_per_client_max);
   metrics.connections_refused.add();
   if (pool != ClientPool::etcd) metrics.http_connections_refused.add();
-  Nanos& next_log = next_refusal_log_[is_blocking ? 1 : 0];
-  if (const Nanos now = clock.boot_now(); now >= next_log) {
-    next_log = now + refusal_log_interval;
+  std::atomic<Nanos>& next_log = (*next_refusal_log)[is_blocking ? 1 : 0];
+  const Nanos now = clock.boot_now();
+  if (Nanos due = next_log;
+      now >= due && next_log.compare_exchange_strong(due, now + refusal_log_interval)) {
     log_warn("http", "refusing connections from {}, which has too many: {} (logged once a minute)",
              address, limit);
   }
@@ -175,6 +176,7 @@ void HttpServer::serve(int listening_descriptor, std::shared_ptr<const ListenerT
 
 void HttpServer::share_connections_with(HttpServer& other) {
   impl_->state->partners.push_back(other.impl_->state.get());
+  other.impl_->state->next_refusal_log = impl_->state->next_refusal_log;
 }
 
 void HttpServer::limit_connections_per_client(const HttpLimits& limits) {

@@ -48,6 +48,10 @@ struct ServerState : std::enable_shared_from_this<ServerState> {
   std::atomic<std::uint64_t> arriving{0};  ///< Connections on their way from another loop.
   std::atomic<std::uint64_t> parked{0};
   std::vector<ServerState*> partners;  ///< See HttpServer::share_connections_with().
+  /// When a refusal may be logged again, for the port's pool and the blocking one. Partners share
+  /// it, so that the log does not grow with the number of threads.
+  using RefusalLogTimes = std::array<std::atomic<Nanos>, 2>;
+  std::shared_ptr<RefusalLogTimes> next_refusal_log = std::make_shared<RefusalLogTimes>();
 
   /// One receive buffer and one head buffer serve all connections, because neither is in use across
   /// a suspension.
@@ -75,7 +79,6 @@ struct ServerState : std::enable_shared_from_this<ServerState> {
   Nanos sweep_period() const;
 
   std::deque<std::weak_ptr<Connection>> refused_;
-  std::array<Nanos, 2> next_refusal_log_{};  ///< For the port's pool and the blocking one.
   Timer sweep_timer_;
   bool sweeping_ = false;
   std::int64_t date_second_ = -1;

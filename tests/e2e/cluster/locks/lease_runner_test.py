@@ -152,7 +152,8 @@ class OneServer(JobTest):
 
 class ConnectionLimits(JobTest):
     def serve(self, **limits):
-        self.server = self.enterContext(ServerProcess({"limits": limits}))
+        self.server = self.enterContext(
+            ServerProcess({"limits": limits, "performance": {"front_threads": 2}}))
 
     def ask(self, target):
         """Sends a request on a new connection, which stays open."""
