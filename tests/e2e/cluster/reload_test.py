@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import re
+import select
 import shutil
 import signal
 import socket
@@ -62,7 +63,9 @@ class Reload(unittest.TestCase):
         self.assertEqual(self.server.put("/v1/kv/a", "12345").status, 413)
         sockets = [socket.create_connection(("127.0.0.1", self.server.http_port), timeout=30)
                    for _ in range(11)]
-        self.assertTrue(sockets[10].recv(100).startswith(b"HTTP/1.1 429 "))
+        # Front threads admit connections in any order, so any of them may be the refused one.
+        refusals, _, _ = select.select(sockets, [], [], 30)
+        self.assertEqual({one.recv(100)[:13] for one in refusals}, {b"HTTP/1.1 429 "})
         for one in sockets:
             one.close()
         # Invalid address ranges are refused before anything changes.
