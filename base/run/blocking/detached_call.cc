@@ -143,3 +143,12 @@ Result<void> block(const DetachedCall& call, const std::function<bool()>& is_can
 }
 
 }  // namespace conclave::detached
+
+namespace conclave {
+
+bool has_abandoned_threads() {
+  const std::scoped_lock lock(detached::calls().mutex);
+  return !detached::calls().abandoned.empty();
+}
+
+}  // namespace conclave

@@ -28,6 +28,10 @@ struct DetachedCall {
   Nanos timeout{};
 };
 
+/// True while an abandoned thread still runs. The process must then end with std::quick_exit(),
+/// because exit() destroys the state of libraries that the thread may be using.
+bool has_abandoned_threads();
+
 namespace detached {
 
 Task<Result<void>> await(Loop* loop, DetachedCall call, std::function<void()> work);

@@ -9,6 +9,7 @@
 #include <iostream>
 
 #include "api/http/client.h"
+#include "base/run/blocking/detached_call.h"
 #include "base/run/process.h"
 #include "base/run/process_one.h"
 #include "cli/agent/process/agent_command.h"
@@ -46,6 +47,7 @@ int run(int argc, char** argv) {
   const DeclaredCommand agent(agent_command());
   const int code = dispatch(declared_commands(), name, terminal, arguments);
   std::cout.flush();
+  if (has_abandoned_threads()) std::quick_exit(code);
   return code;
 }
 

@@ -40,6 +40,7 @@ void send_notification(LogLevel, [[maybe_unused]] std::string_view state) {
 OutputQueue& notifications() {
   static OutputQueue* const queue = [] {
     std::ignore = std::atexit(flush_systemd_notifications);
+    std::ignore = std::at_quick_exit(flush_systemd_notifications);
     return new OutputQueue(notifications_max, send_notification);
   }();
   return *queue;

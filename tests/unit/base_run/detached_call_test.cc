@@ -43,8 +43,10 @@ TEST_F(DetachedCalls, a_hung_subject_is_refused_until_it_recovers_and_others_wor
   EXPECT_EQ(run({"the mount", 1ms}, hang).error().message, "the mount does not answer");
   EXPECT_EQ(try_subject("the mount").error().message, "the mount does not answer");
   EXPECT_EQ(try_subject("another mount"), 7);
+  EXPECT_TRUE(has_abandoned_threads());
   recovery->count_down();
   await_recovery("the mount");
+  EXPECT_FALSE(has_abandoned_threads());
 }
 
 TEST_F(DetachedCalls, abandoned_threads_are_limited) {
