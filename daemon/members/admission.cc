@@ -121,7 +121,12 @@ Task<ClusterFacts> LeaderDuties::look_around(NodeInfo card, ClusterFacts facts) 
 }
 
 Task<std::optional<NodeInfo>> LeaderDuties::who_answers_at(std::string address) {
-  const std::string request = api::encode_record(Introduction{.card = parts_.card()});
+  // An agent replaces its list of servers with the one that a server sends.
+  Introduction own{.card = parts_.card()};
+  for (const raft::Server& server : parts_.raft.configuration().servers) {
+    if (own.servers.size() < Introduction::servers_max) own.servers.push_back(server.address);
+  }
+  const std::string request = api::encode_record(own);
   const auto reply =
       co_await parts_.rpc.call(std::move(address), api::RpcMethod::introduce, request, who_timeout);
   const auto said = reply ? api::decode_record<Introduction>(*reply)

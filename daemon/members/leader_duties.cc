@@ -76,6 +76,7 @@ Task<JobResult> LeaderDuties::round(JobRun run) {
   stability_.note(autopilot_facts(), parts_.clock.wall_now());
   co_await follow_restore(run);
   co_await reconcile_members(run);
+  if (!run.is_cancelled()) look_for_silent_agents();
   co_await run_autopilot(run);
   co_return JobResult();
 }

@@ -84,7 +84,9 @@ class LeaderDuties {
   // restored/after_restore.cc
   Task<void> follow_restore(JobRun run);
   std::vector<api::Member> read_absent_members();
-  Task<void> greet_silent_agents();
+  // leases/silent_agents.cc
+  void look_for_silent_agents();
+  Task<void> greet_agents(std::vector<std::string> names);
 
   /// Brought up to the present state.
   const MemberIndex& members();

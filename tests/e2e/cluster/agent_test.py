@@ -383,6 +383,25 @@ class Agents(unittest.TestCase):
         self.eventually(lambda: member_status(self.servers[0], "agent-4") == 1, "not a member")
 
 
+class ReplacedServers(unittest.TestCase):
+    def test_an_agent_that_missed_the_replacement_of_its_only_server_finds_the_new_one(self):
+        cluster = self.enterContext(Cluster(1, config=FAST))
+        old = cluster.members[0]
+        agent = cluster.add_agent("agent-1")
+        agent.start(wait=False).wait_until_listed()
+        agent.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(agent.process.send_signal, signal.SIGCONT)
+        cluster.expect = 0
+        new = cluster.add("server-1").start(wait=False)
+        cluster.wait_for_voters(old.node, new.node)
+        left = old.run("leave")
+        self.assertEqual(left.returncode, 0, left.stderr)
+        old.process.wait(60)
+        agent.process.send_signal(signal.SIGCONT)
+        eventually(lambda: agent.server() == new.rpc_address, "it has lost the cluster", cluster)
+        cluster.write("a", "b", agent)
+
+
 class EncryptedAgents(unittest.TestCase):
     def test_keys_change_under_an_agent(self):
         old, new = (base64.b64encode(bytes([byte] * 32)).decode() for byte in (1, 2))
