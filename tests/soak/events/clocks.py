@@ -21,6 +21,14 @@ def shifted(server, hours):
         assert round((shown - time.time()) / HOUR_S) == hours, "the clock has not jumped"
 
 
+@contextlib.contextmanager
+def without_joins(site):
+    """Waits for a join with a token that is in progress, and delays the next one."""
+    with site.clock_jumps:
+        time.sleep(max(0, site.joined_by - time.monotonic()))
+        yield
+
+
 def jump_about(server):
     for hours in (1, -1, 720):
         with shifted(server, hours):
@@ -30,14 +38,14 @@ def jump_about(server):
 @event("clocks")
 def leader_clock_jumps(run, rnd):
     """The leader's clock is an hour ahead, an hour behind and 30 days ahead, for 3 s each."""
-    with run.site.clock_jumps:
+    with without_joins(run.site):
         jump_about(roles(run, rnd)[0])
 
 
 @event("clocks", unless="single")
 def follower_clock_jumps(run, rnd):
     """Each follower's clock is an hour ahead, an hour behind and 30 days ahead, for 3 s each."""
-    with run.site.clock_jumps:
+    with without_joins(run.site):
         for server in roles(run, rnd)[1]:
             jump_about(server)
 

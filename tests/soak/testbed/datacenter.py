@@ -8,6 +8,7 @@ from testbed.host import Host
 from violations import Violated
 
 WAIT_S = 45
+JOIN_WITHIN_S = 15  # A join may have to wait for an election.
 QUOTA_BYTES = 96 << 20
 
 
@@ -144,8 +145,10 @@ class Datacenter:
 
     def join_flags(self):
         """The flags that a node with an empty data directory needs. Join tokens and certificates
-        expire, so a join waits until the clocks are right."""
+        expire, so no clock jumps during a join."""
         if not self.token:
             return []
         with self.site.clock_jumps:
-            return ["-join-token", self.operate("cluster", "join-token", "-server").split()[0]]
+            token = self.operate("cluster", "join-token", "-server").split()[0]
+            self.site.joined_by = time.monotonic() + JOIN_WITHIN_S * self.patience
+        return ["-join-token", token]

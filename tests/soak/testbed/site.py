@@ -33,6 +33,7 @@ class Site:
         self.client_token = ""
         self.epoch = 1  # The epoch is even while the site is calm.
         self.clock_jumps = threading.Lock()  # An event holds it while it makes clocks jump.
+        self.joined_by = 0.0  # The monotonic time by which the last join token has been used.
         self._turns = itertools.count()
 
     @staticmethod
