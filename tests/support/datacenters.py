@@ -6,6 +6,7 @@
 """
 
 import asyncio
+import collections
 import contextlib
 import os
 import pathlib
@@ -16,10 +17,18 @@ from cluster import Cluster, eventually
 from server_process import free_address, free_port
 
 
-def owner_of(port, servers):
-    """Returns the server whose process has the TCP socket with this local port."""
-    rows = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()]
-    wanted = {f"socket:[{row[9]}]" for row in rows if row[1].endswith(f":{port:04X}")}
+def read_sockets():
+    """Maps the local and the remote port of each TCP socket to the inodes that have them."""
+    sockets = collections.defaultdict(set)
+    for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:]:
+        row = line.split()
+        sockets[int(row[1][-4:], 16), int(row[2][-4:], 16)].add(row[9])
+    return sockets
+
+
+def owner_of(inodes, servers):
+    """Returns the server whose process has one of these sockets."""
+    wanted = {f"socket:[{inode}]" for inode in inodes}
     for server in servers:
         if not server.is_running():
             continue
@@ -40,6 +49,7 @@ class Network:
         self.blocked = set()  # Pairs of sender and receiver.
         self.servers = []
         self._listeners = []
+        self._sockets = {}
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, daemon=True)
         self._thread.start()
@@ -73,10 +83,17 @@ class Network:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
 
+    def _caller_of(self, ports):
+        """Reading the sockets takes seconds on a busy machine, so one read serves all connections
+        that wait. With a read for each, the servers would redial faster than this accepts."""
+        if ports not in self._sockets:
+            self._sockets = read_sockets()
+        return owner_of(self._sockets.pop(ports, ()), self.servers)
+
     async def _listen(self, server, port):
         async def accept(reader, writer):
             with contextlib.closing(writer), contextlib.suppress(OSError, asyncio.CancelledError):
-                caller = owner_of(writer.get_extra_info("peername")[1], self.servers)
+                caller = self._caller_of((writer.get_extra_info("peername")[1], port))
                 if caller:
                     way = (caller.datacenter, server.datacenter)
                     await self._connect(reader, writer, way, port)
