@@ -56,10 +56,10 @@ CertificateSubject read_subject(std::string_view text) {
     if (equals == text.npos) break;
     const std::string_view name = text.substr(0, equals);
     text.remove_prefix(equals + 1);
-    std::string value = take_value(text);
-    if (name == "CN" && subject.common_name.empty()) subject.common_name = std::move(value);
-    if (name == "O") subject.organizations.push_back(std::move(value));
-    if (name == "OU") subject.organizational_units.push_back(std::move(value));
+    const std::string value = take_value(text);
+    if (name == "CN" && subject.common_name.empty()) subject.common_name = value;
+    if (name == "O") subject.organizations.push_back(value);
+    if (name == "OU") subject.organizational_units.push_back(value);
   }
   return subject;
 }

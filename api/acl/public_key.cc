@@ -12,6 +12,7 @@
 #include <openssl/x509.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "base/core/openssl_ptr.h"
@@ -68,8 +69,8 @@ std::string to_der(std::string_view signature, int number_bytes) {
   NumberPtr r = number(signature.substr(0, half));
   NumberPtr s = number(signature.substr(half));
   if (!pair || !r || !s || ECDSA_SIG_set0(pair.get(), r.get(), s.get()) != 1) return {};
-  static_cast<void>(r.release());
-  static_cast<void>(s.release());
+  std::ignore = r.release();
+  std::ignore = s.release();
   std::string der(static_cast<std::size_t>(std::max(i2d_ECDSA_SIG(pair.get(), nullptr), 0)), '\0');
   auto* out = reinterpret_cast<unsigned char*>(der.data());
   i2d_ECDSA_SIG(pair.get(), &out);
