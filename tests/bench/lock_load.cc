@@ -62,6 +62,7 @@ void run(const Options& options) {
 
 }  // namespace conclave::bench
 
+// NOLINTNEXTLINE(bugprone-exception-escape): an exception may end a benchmark.
 int main(int argc, char** argv) {
   conclave::bench::Options options;
   CLI::App app("Takes and releases locks in a closed loop; prints one JSON object.");

@@ -2,6 +2,7 @@
 
 #include <nghttp2/nghttp2.h>
 
+#include <algorithm>
 #include <cstring>
 #include <utility>
 
@@ -125,7 +126,7 @@ class UnaryCalls {
                               std::uint32_t* flags, nghttp2_data_source*, void* user) {
     UnaryCalls& me = self(user);
     const std::size_t size = std::min(room, me.request_.size() - me.sent_);
-    std::memcpy(to, me.request_.data() + me.sent_, size);
+    std::copy_n(me.request_.data() + me.sent_, size, to);
     me.sent_ += size;
     if (me.sent_ == me.request_.size()) *flags |= NGHTTP2_DATA_FLAG_EOF;
     return static_cast<ssize_t>(size);

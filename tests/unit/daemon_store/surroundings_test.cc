@@ -10,10 +10,11 @@
 #include "tests/unit/daemon_store/store_fixture.h"
 
 namespace conclave::daemon {
-namespace {
 
 /// 0 means the machine's page size.
-long kernel_page_bytes = 0;
+static long kernel_page_bytes = 0;
+
+namespace {
 
 class Surroundings : public StoreTest {
  protected:
