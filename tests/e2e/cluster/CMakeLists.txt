@@ -53,6 +53,7 @@ conclave_process_test(NAME cluster_queued_locks SCRIPT locks/queued_locks_test.p
 conclave_process_test(NAME cluster_quorum_encrypt SCRIPT quorum/quorum_encrypt_test.py)
 conclave_process_test(NAME cluster_quorum_failover SCRIPT quorum/quorum_failover_test.py
   ${failover})
+conclave_process_test(NAME cluster_quorum_damaged_log SCRIPT quorum/quorum_damaged_log_test.py)
 conclave_process_test(NAME cluster_quorum_failures SCRIPT quorum/quorum_failures_test.py)
 conclave_process_test(NAME cluster_quorum_membership SCRIPT quorum/quorum_membership_test.py
   TIMEOUT 600 COST 200)

@@ -7,6 +7,7 @@
 
 #include <cerrno>
 #include <chrono>
+#include <set>
 #include <sstream>
 #include <utility>
 
@@ -18,7 +19,7 @@
 #include "daemon/store/damage_advice.h"
 #include "daemon/store/set_aside.h"
 #include "raft/core/configuration.h"
-#include "raft/wal/recovery.h"
+#include "raft/wal/membership_scan.h"
 
 namespace conclave::cli {
 namespace {
@@ -52,21 +53,22 @@ struct LastKnown {
   bool others_have_quorum = false;
 };
 
-/// What the damaged log still says about the cluster.
-LastKnown ask_log(const std::string& data_dir, const std::string& node_id) {
-  const auto log = raft::salvage_log(data_dir + "/raft/wal", raft::Index{});
-  if (!log) return {};
-  LastKnown known{.identity = log->contents.identity, .other_voters = {}};
-  const raft::LogSummary& summary = log->contents.summary;
-  const std::string bytes = summary.configuration_at(summary.last_index()).bytes;
-  const auto configuration = raft::decode_configuration(bytes);
-  if (bytes.empty() || !configuration) return known;
-  for (const raft::Server& server : configuration->servers) {
-    const bool votes = server.suffrage == raft::Suffrage::voter;
-    if (votes && server.id.value != node_id) known.other_voters.push_back(server.address);
+/// What the damaged log still says about the cluster. If no configuration is readable, the join
+/// lists stand in for the voters.
+LastKnown ask_log(const std::string& data_dir, const Introducer& introducer) {
+  const auto found = raft::scan_membership(data_dir + "/raft/wal");
+  if (!found) return {};
+  LastKnown known{.identity = found->identity, .other_voters = {}};
+  if (!found->configuration) {
+    if (!introducer.bootstraps_alone) known.other_voters = introducer.join_lists;
+    return known;
   }
-  known.others_have_quorum =
-      raft::has_quorum(*configuration, [&](const raft::NodeId& id) { return id.value != node_id; });
+  const auto is_other = [&](const raft::NodeId& id) { return id.value != introducer.self.node_id; };
+  for (const raft::Server& server : found->configuration->servers) {
+    const bool votes = server.suffrage == raft::Suffrage::voter;
+    if (votes && is_other(server.id)) known.other_voters.push_back(server.address);
+  }
+  known.others_have_quorum = raft::has_quorum(*found->configuration, is_other);
   return known;
 }
 
@@ -82,7 +84,7 @@ Result<std::optional<std::vector<std::string>>> rejoin_addresses(const std::stri
 }
 
 Result<void> begin_anew(const std::string& data_dir, Introducer introducer, const Error& damage) {
-  const LastKnown known = ask_log(data_dir, introducer.self.node_id);
+  const LastKnown known = ask_log(data_dir, introducer);
   const std::vector<std::string>& others = known.other_voters;
   if (others.empty()) return std::unexpected(damage);
   log_error("server",
@@ -91,9 +93,10 @@ Result<void> begin_anew(const std::string& data_dir, Introducer introducer, cons
             damage.message);
   introducer.self.cluster_id = known.identity.cluster_id;
   introducer.self.recovery_epoch = known.identity.recovery_epoch;
-  std::vector<std::string> addresses = std::move(introducer.join_lists);
-  addresses.insert(addresses.end(), others.begin(), others.end());
-  CONCLAVE_TRY(wait_for_cluster(introducer.self, addresses, std::move(introducer.tls)));
+  std::set<std::string> addresses(others.begin(), others.end());
+  addresses.insert(introducer.join_lists.begin(), introducer.join_lists.end());
+  CONCLAVE_TRY(wait_for_cluster(introducer.self, {addresses.begin(), addresses.end()},
+                                std::move(introducer.tls)));
   log_warn("server", "This server is restarting with empty state and will resync from {}",
            fmt::join(others, ", "));
   CONCLAVE_TRY(
@@ -143,7 +146,7 @@ Result<void> end_quarantine(const std::string& data_dir,
   CONCLAVE_TRY_ASSIGN(const std::string text, read_file(path));
   const std::string reason = first_line_of(text);
   Introducer self = introducer();
-  if (ask_log(data_dir, self.self.node_id).others_have_quorum) {
+  if (ask_log(data_dir, self).others_have_quorum) {
     return begin_anew(data_dir, std::move(self),
                       {ErrorCode::corrupt, fmt::format("{} (see {})", reason, path)});
   }

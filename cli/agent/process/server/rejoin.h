@@ -38,11 +38,12 @@ Result<std::optional<std::vector<std::string>>> rejoin_addresses(const std::stri
 struct Introducer {
   api::RpcIdentity self;                ///< Cluster and epoch are read from the log.
   std::vector<std::string> join_lists;  ///< "host:port" for RPC, in case the others have moved.
+  bool bootstraps_alone = false;        ///< Its join lists may name only itself.
   NodeTls tls;
 };
 
 /// Waits until the cluster has a leader, then moves log and state aside and writes the file. Fails
-/// with `damage` if the log names no other voter that could have the data, and when the process is
+/// with `damage` if it knows of no other voter that could have the data, and when the process is
 /// told to end.
 Result<void> begin_anew(const std::string& data_dir, Introducer introducer, const Error& damage);
 

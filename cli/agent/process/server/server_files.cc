@@ -56,6 +56,7 @@ Introducer introducer(const AgentConfig& config, const Identity& identity, NodeT
   result.self.datacenter = config.datacenter;
   result.self.is_server = true;
   result.join_lists = join_addresses_now(config).addresses;
+  result.bootstraps_alone = config.bootstrap;
   result.tls = std::move(tls);
   return result;
 }

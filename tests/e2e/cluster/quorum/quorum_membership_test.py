@@ -1,6 +1,5 @@
 """Servers join, leave, lose their disk, are copied, removed or moved, or come from elsewhere."""
 
-import pathlib
 import shutil
 import time
 import unittest
@@ -98,34 +97,6 @@ class Membership(unittest.TestCase):
                    "the catalog keeps the former id", self.cluster)
         self.cluster.wait_for_voters(*self.names)
         self.cluster.write("again", "three", victim)
-
-    def write_much(self):
-        for n in range(20):
-            self.cluster.write(f"bulk/{n}", "x" * 2000)
-        for member in self.cluster.members:
-            self.cluster.wait_for_index(member, "bulk/19", "x" * 2000)
-
-    @staticmethod
-    def damage_log(member):
-        """Damages the middle of the log, where no interrupted write can explain it."""
-        segment = min(pathlib.Path(member.data_dir, "raft", "wal").glob("*.wal"))
-        data = bytearray(segment.read_bytes())
-        data[8_000:8_100] = bytes(100)
-        segment.write_bytes(data)
-
-    def test_a_damaged_log_is_moved_aside_and_filled_again(self):
-        victim = self.cluster.followers()[0]
-        self.write_much()
-        victim.kill()
-        self.damage_log(victim)
-        self.cluster.write("meanwhile", "written")
-        victim.start(wait=False)
-        self.cluster.wait_for_index(victim, "meanwhile", "written")
-        self.cluster.wait_for_voters(*self.names)
-        self.assertIn("is restarting with empty state", victim.log())
-        kept = list(pathlib.Path(victim.data_dir).glob("damaged-*/raft/wal/*.wal"))
-        self.assertEqual(len(kept), 1, kept)
-        self.assertFalse(pathlib.Path(victim.data_dir, "rejoin").exists())
 
     def test_a_copied_directory_started_elsewhere_is_refused_for_good(self):
         """A third server is down, so the original is needed for a majority."""
