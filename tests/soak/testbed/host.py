@@ -36,6 +36,7 @@ class Host(Endpoint):
         self.site, self.is_server = cluster.site, is_server
         self.program = self.site.program
         self.config = {}  # Settings of this host only.
+        self.cluster_config = {}  # The cluster's settings at this host's last start.
         self.process = self.disk = None
         self.should_run = False  # False if the soak has ended the process or expects its end.
         self.impairments = []  # One entry for each event that currently harms this host.
@@ -76,10 +77,11 @@ class Host(Endpoint):
     def write_config(self):
         own = {key: value for key, value in self.config.items() if value is not None}
         path = self.home / "config.json"
-        path.write_text(json.dumps({**self.cluster.config_of(self), **own}))
+        path.write_text(json.dumps({**self.cluster_config, **own}))
         return path
 
     def start(self, *flags, may_exit=False):
+        self.cluster_config = self.cluster.config_of(self)
         config = self.write_config()
         user = ["setpriv", f"--reuid={self.user}", f"--regid={self.user}", "--clear-groups"]
         command = self.inside(*(user if self.user else ()), "env",
