@@ -1,7 +1,5 @@
 #include "agent/xds/subscriptions.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -14,8 +12,8 @@ namespace {
 constexpr std::size_t cached_zones_max = 16;
 /// About what a stream keeps for a name besides its copies: one here, and one for each type.
 constexpr std::size_t name_overhead_bytes = 512;
-/// The last quarter of the watches is kept for streams with at most so many names, such as those of
-/// gRPC, which has one for each target. So a stream with thousands cannot lock them out.
+/// The reserve of watches is for streams with at most so many names, such as those of gRPC, which
+/// has one stream for each target.
 constexpr std::size_t few_names_max = 16;
 
 }  // namespace
@@ -34,16 +32,10 @@ Subscriptions::~Subscriptions() {  // NOLINT(bugprone-exception-escape)
 }
 
 api::GrpcResult<void> Subscriptions::add(WatchList& list, std::string service) {
-  const std::size_t all = watches_->watches_max();
-  const std::size_t limit = names_.size() <= few_names_max ? all : all / 4 * 3;
-  auto watch = watches_->subscribe({token_, std::move(service)}, exchange_, limit);
-  if (watch == nullptr) {
-    return api::fail_call(api::GrpcCode::resource_exhausted,
-                          fmt::format("xDS clients already watch {} pairs of service and token "
-                                      "here",
-                                      limit));
-  }
-  list.push_back(std::move(watch));
+  auto watch =
+      watches_->subscribe({token_, std::move(service)}, exchange_, names_.size() <= few_names_max);
+  if (!watch) return std::unexpected(std::move(watch.error()));
+  list.push_back(std::move(*watch));
   return {};
 }
 

@@ -99,17 +99,29 @@ Watches::Watches(Loop& loop, HttpApi& http, std::size_t watches_max, Metrics& me
       watches_max_(watches_max),
       count_(metrics.gauge("conclave.xds.watches", "Blocking queries that xDS streams share")) {}
 
-std::shared_ptr<Watch> Watches::subscribe(Watch::Key key, api::Exchange& subscriber,
-                                          std::size_t limit) {
+api::GrpcResult<std::shared_ptr<Watch>> Watches::subscribe(Watch::Key key,
+                                                           api::Exchange& subscriber,
+                                                           bool may_use_reserve) {
   auto found = watches_.find(key);
   if (found == watches_.end()) {
-    if (is_stopped_ || running_ >= limit) return nullptr;
+    const std::size_t reserve = watches_max_ / 4;
+    Client client{key.token, subscriber.request.client_address};
+    const bool needs_reserve = running_ >= watches_max_ - reserve;
+    if (is_stopped_ || running_ >= watches_max_ ||
+        (needs_reserve && (!may_use_reserve || reserved_.count(client) >= reserve / 2))) {
+      return api::fail_call(
+          api::GrpcCode::resource_exhausted,
+          fmt::format("xDS clients already watch {} pairs of service and token here", running_));
+    }
+    std::optional<Client> reserved_by;
+    if (needs_reserve) reserved_by = *reserved_.insert(std::move(client));
     api::Request request = query_of(key, 0);
     attribute_to(request, subscriber.request);
     const auto watch = std::make_shared<Watch>(loop_, key);
     found = watches_.emplace(std::move(key), watch).first;
     count_.set(static_cast<double>(++running_));
-    loop_.spawn("xds watch", run(shared_from_this(), watch, std::move(request)));
+    loop_.spawn("xds watch",
+                run(shared_from_this(), watch, std::move(request), std::move(reserved_by)));
   }
   found->second->subscribers.insert(&subscriber);
   return found->second;
@@ -128,7 +140,7 @@ void Watches::stop() {
 }
 
 Task<void> Watches::run(std::shared_ptr<Watches> self, std::shared_ptr<Watch> watch,
-                        api::Request request) {
+                        api::Request request, std::optional<Client> reserved_by) {
   co_await yield_turn(self->loop_);  // One request can begin thousands of watches.
   Nanos retry_delay = retry_delay_min;
   while (!watch->is_over) {
@@ -152,6 +164,7 @@ Task<void> Watches::run(std::shared_ptr<Watches> self, std::shared_ptr<Watch> wa
     if (!watch->is_over) co_await watch->timer.async_wait(as_result);
     request = query_of(watch->key, index);
   }
+  if (reserved_by) self->reserved_.erase(self->reserved_.find(*reserved_by));
   self->count_.set(static_cast<double>(--self->running_));
 }
 

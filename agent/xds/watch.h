@@ -3,6 +3,9 @@
 /// Blocking queries that the xDS streams of one loop share: one for each service and token, and one
 /// for each token's list of services. A query runs while a stream subscribes to it. Loop thread
 /// only.
+///
+/// The last quarter of the watches is a reserve, of which one client gets at most half. So neither
+/// a stream with thousands of names nor a client with thousands of streams locks the others out.
 
 #include <cstddef>
 #include <cstdint>
@@ -61,17 +64,20 @@ class Watches : public std::enable_shared_from_this<Watches> {
   /// `http` must exist until stop().
   Watches(Loop& loop, HttpApi& http, std::size_t watches_max, Metrics& metrics);
 
-  /// nullptr if that would begin more than `limit` watches. The first query of a new watch counts
-  /// as a request of the subscriber's client.
-  std::shared_ptr<Watch> subscribe(Watch::Key key, api::Exchange& subscriber, std::size_t limit);
+  /// Fails if there is no room for a new watch. The first query of a new watch counts as a request
+  /// of the subscriber's client.
+  api::GrpcResult<std::shared_ptr<Watch>> subscribe(Watch::Key key, api::Exchange& subscriber,
+                                                    bool may_use_reserve);
   void unsubscribe(Watch& watch, api::Exchange& subscriber);
-  std::size_t watches_max() const { return watches_max_; }
   /// Ends all queries. No new one begins afterwards.
   void stop();
 
  private:
+  using Client = std::pair<std::string, std::string>;  ///< Token and address.
+
+  /// `reserved_by`: the client whose share of the reserve the watch uses, if any.
   static Task<void> run(std::shared_ptr<Watches> self, std::shared_ptr<Watch> watch,
-                        api::Request request);
+                        api::Request request, std::optional<Client> reserved_by);
   Task<api::Response> ask(Watch* watch, api::Request request);
   /// Returns false if the response has no result.
   Task<bool> take_response(Watch* watch, const api::Response* response);
@@ -82,6 +88,7 @@ class Watches : public std::enable_shared_from_this<Watches> {
   Gauge& count_;
   std::map<Watch::Key, std::shared_ptr<Watch>> watches_;
   std::size_t running_ = 0;  ///< With the watches that are over, but still wait for a response.
+  std::multiset<Client> reserved_;  ///< One element for each running watch of the reserve.
   std::uint64_t changes_ = 0;
   Repeats logged_;
   bool is_stopped_ = false;

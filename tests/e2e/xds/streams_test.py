@@ -2,6 +2,7 @@
 
 import base64
 import concurrent.futures
+import contextlib
 import json
 import os
 import re
@@ -220,6 +221,29 @@ class Streams(unittest.TestCase):
             self.expect(lambda: second.status, CODE.RESOURCE_EXHAUSTED)
             self.expect_ports(self.client(self.agent).subscribe(ENDPOINTS, ["modest"]), "modest",
                               [81])
+
+    def test_a_client_with_many_streams_leaves_room_for_other_clients(self):
+        self.register("frugal", 82)
+        self.check_share_of_reserve()
+        self.check_share_of_reserve()  # The first round has given its share back.
+
+    def check_share_of_reserve(self):
+        def watches():
+            return self.metric(self.agent, "conclave_xds_watches")
+        self.expect(watches, 0)
+        with contextlib.ExitStack() as stack:
+            def subscribe(names, **options):
+                client = AdsClient(f"127.0.0.1:{self.agent.ports['grpc']}", **options)
+                return stack.enter_context(client).subscribe(ENDPOINTS, names)
+            for prefix, count in (("a", 2000), ("b", 250)):
+                subscribe([f"{prefix}{number}" for number in range(count)])
+            self.expect(watches, 2250)
+            for stream in range(25):
+                subscribe([f"c{stream}-{number}" for number in range(15)])
+            self.expect(watches, 2625)
+            greedy = subscribe(["one-more"])
+            self.expect(lambda: greedy.status, CODE.RESOURCE_EXHAUSTED)
+            self.expect_ports(subscribe(["frugal"], token=MANAGER), "frugal", [82])
 
     def test_nothing_is_sent_without_a_server_and_a_stopping_server_ends_its_streams(self):
         self.register("lasting", 1)
