@@ -77,7 +77,7 @@ std::optional<Refusal> judge(const RpcIdentity& other, const RpcIdentity& self) 
     return Refusal{
         RefusalCode::other_cluster,
         fmt::format("{} belongs to cluster {}, {} to cluster {}; to change cluster, move "
-                    "the data directory away",
+                    "the data directory away, or delete agent/servers in that of an agent",
                     name_of(other), format_uuid(other.cluster_id), name_of(self),
                     format_uuid(self.cluster_id))};
   }
