@@ -69,8 +69,8 @@ Result<void> end_rejoin(const std::string& data_dir);
 
 /// Waits, for as long as it takes, until a cluster has proved that it works without this server: a
 /// leader answers a consistent read only after a majority of the voters has confirmed it, and this
-/// server is not among them. `addresses` are "host:port". Fails when the process is told to end.
-/// Blocks, runs a loop of its own, and logs the errors that it gets.
+/// server is not among them. `addresses` are "host:port"; the servers that they know are asked too.
+/// Fails when the process is told to end. Blocks, runs a loop of its own, and logs its errors.
 Result<void> wait_for_cluster(const api::RpcIdentity& self,
                               const std::vector<std::string>& addresses, NodeTls tls);
 
