@@ -127,7 +127,10 @@ void Node::State::on_append_entries(const Message& message, AppendEntries& reque
   for (Entry& entry : request.entries) {
     const std::optional<Term> term = log.term_at(entry.index);
     if (entry.index <= commit_index) {
-      CONCLAVE_ASSERT_WHY(!term || *term == entry.term, "Leader Completeness (Figure 3)");
+      CONCLAVE_ASSERT_WHY(!term || *term == entry.term,
+                          "Leader Completeness (Figure 3): the leader lacks an entry that this "
+                          "server has committed, so other servers have lost log entries. Keep this "
+                          "data directory, and see `conclave operator recover`");
       continue;
     }
     // Matching entries stay: a late or repeated message must not remove acknowledged ones.

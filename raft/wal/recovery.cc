@@ -20,6 +20,19 @@ std::unexpected<Error> damaged(const std::string& path, std::size_t offset, std:
                           path, offset, what));
 }
 
+/// Whether the file ends inside a record of that batch that begins at `at`. No crash leaves that,
+/// because the writer extends a file durably before it writes a batch into it. `is_expected`: the
+/// record before it does not end its batch.
+bool is_cut_off(std::string_view bytes, std::size_t at, std::uint64_t batch, bool is_expected) {
+  const std::string_view rest = bytes.substr(at);
+  if (rest.size() < record_head_bytes) {
+    return is_expected || rest.find_first_not_of('\0') != std::string_view::npos;
+  }
+  return load_u64_le(rest.data() + record_batch_at) == batch &&
+         static_cast<RecordKind>(rest[record_kind_at]) != RecordKind::commit &&
+         record_bytes(load_u32_le(rest.data() + record_size_at)) > rest.size();
+}
+
 class LogReader {
  public:
   LogReader(const std::string& directory, Index checkpoint_index,
@@ -152,6 +165,7 @@ class LogReader {
   /// is damaged.
   Result<void> check_end(const std::string& path, std::string_view bytes, std::uint32_t seed) {
     const std::size_t first = log_.end;
+    std::optional<Record> last_valid;
     for (std::size_t at = first; at + record_head_bytes <= bytes.size(); at += record_alignment) {
       if (bytes[at + record_kind_at] == 0) continue;  // Not a kind: most of a segment is zeros.
       const std::optional<Record> record = read_later_record(bytes, at, seed);
@@ -164,6 +178,12 @@ class LogReader {
                 log_.last_batch + 1, record->batch, at));
       }
       log_.torn = true;
+      last_valid = record;
+    }
+    if (is_cut_off(bytes, last_valid ? last_valid->end : first, log_.last_batch + 1,
+                   last_valid && last_valid->kind != RecordKind::commit)) {
+      return damaged(path, first,
+                     fmt::format("the file ends inside batch {}", log_.last_batch + 1));
     }
     return {};
   }

@@ -207,15 +207,27 @@ class WalImages : public WalDamage {
   std::vector<std::uint64_t> prefixes;  ///< Entries up to there.
 };
 
-TEST_F(WalImages, cut_at_every_byte_recovers_every_batch_that_is_whole) {
-  for (std::size_t size = header_step_bytes; size <= ends.back(); ++size) {
-    // A log whose file ends too early for its first batch was never given its name.
-    if (size < ends.front()) continue;
+// A crash leaves zeros or old bytes in the place of a batch, but never a shorter file.
+TEST_F(WalImages, write_that_ends_at_any_byte_recovers_every_batch_that_is_whole) {
+  // A log without its first batch was never given its name.
+  for (std::size_t size = ends.front(); size <= ends.back(); ++size) {
+    std::string image = bytes.substr(0, size);
+    image.resize(bytes.size());
     std::uint64_t expected = 0;
     for (std::size_t i = 0; i < ends.size(); ++i) {
-      if (ends[i] <= size) expected = prefixes[i];
+      if (image.compare(0, ends[i], bytes, 0, ends[i]) == 0) expected = prefixes[i];
     }
-    EXPECT_EQ(outcome(bytes.substr(0, size)), expected) << size;
+    EXPECT_EQ(outcome(image), expected) << size;
+  }
+}
+
+TEST_F(WalImages, file_that_ends_inside_a_batch_is_named) {
+  for (std::size_t i = 0; i + 1 < ends.size(); ++i) {
+    EXPECT_EQ(outcome(bytes.substr(0, ends[i])), prefixes[i]);
+    for (std::size_t size = bytes.find_first_not_of('\0', ends[i]) + 1; size < ends[i + 1];
+         ++size) {
+      EXPECT_EQ(outcome(bytes.substr(0, size)), std::nullopt) << size;
+    }
   }
 }
 

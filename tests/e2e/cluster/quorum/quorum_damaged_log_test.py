@@ -1,5 +1,6 @@
 """A server whose log is damaged finds its cluster again, wherever the damage is."""
 
+import os
 import pathlib
 import shutil
 import unittest
@@ -9,9 +10,12 @@ from cluster import Cluster, eventually
 FIRST_RECORD_AT = 4096
 
 
+def segment_of(member):
+    return min(pathlib.Path(member.data_dir, "raft", "wal").glob("*.wal"))
+
+
 def damage_log(member, offset, length):
-    segment = min(pathlib.Path(member.data_dir, "raft", "wal").glob("*.wal"))
-    with open(segment, "r+b") as file:
+    with open(segment_of(member), "r+b") as file:
         file.seek(offset)
         file.write(bytes(length))
 
@@ -62,8 +66,29 @@ class DamagedLog(unittest.TestCase):
         self.check_repair(cluster, victim, FIRST_RECORD_AT, 4096)
 
     def test_damage_in_every_configuration(self):
+        """Its join list names only the other follower, which has to lead it to the leader."""
         cluster = self.start(Cluster(3))
-        self.check_repair(cluster, cluster.followers()[0], FIRST_RECORD_AT, 16_384)
+        victim, other = cluster.followers()
+        victim.formation = lambda: ["-retry-join", other.join_address]
+        self.check_repair(cluster, victim, FIRST_RECORD_AT, 16_384)
+
+    def test_a_truncated_log_elects_no_leader_that_lacks_acknowledged_writes(self):
+        cluster = self.start(Cluster(3))
+        leader, (victim, behind) = cluster.leader(), cluster.followers()
+        behind.stop()
+        cluster.write("late", "acknowledged", leader)
+        victim.kill()
+        leader.kill()
+        segment = segment_of(victim)
+        os.truncate(segment, segment.read_bytes().index(b"acknowledged"))
+        for member in (victim, behind):
+            member.start(wait=False)
+        eventually(lambda: "keeps the data and waits" in victim.log() or behind.known_leader(),
+                   "the truncation is not noticed", cluster)
+        self.assertIn("the file ends inside batch", victim.log())
+        leader.start(wait=False)
+        for member in cluster.members:
+            cluster.wait_for_index(member, "late", "acknowledged")
 
     def test_a_single_server_exits_although_its_join_list_names_it(self):
         server = self.start(Cluster(1)).members[0]
