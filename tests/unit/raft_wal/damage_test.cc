@@ -41,7 +41,6 @@ TEST_F(WalDamage, what_was_cut_never_comes_back) {
   create();
   write({entry(1, 1, "first"), entry(2, 1, "SECOND")});
   close();
-  const std::string torn = read(last_segment());
   flip(last_segment(), find(last_segment(), "first"));
   open();
   EXPECT_EQ(read(last_segment()).find("SECOND"), std::string::npos) << "zeroed";
