@@ -8,6 +8,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/utc.h"
+#include "daemon/backup/backup_clock.h"
 
 namespace conclave::daemon::backup {
 namespace {
@@ -83,6 +84,25 @@ Result<void> check_reach(const Reach& reach, std::optional<Nanos> target,
   if (later != inventory.snapshots.end())
     message += ", and the next one is " + format_utc(later->time);
   return fail(ErrorCode::not_found, std::move(message));
+}
+
+bool is_backdated(const StoredSnapshot& snapshot, Nanos target, const Inventory& inventory) {
+  if (target - snapshot.time <= clock_tolerance) return false;
+  // The lengths of the incremental backups that span the target, before and after the snapshot.
+  Nanos before = Nanos::max();
+  Nanos after{};
+  Nanos previous = inventory.snapshots.front().time;
+  Reach reach = Reach::of(snapshot);
+  for (const StoredIncremental& one : inventory.incrementals) {
+    if (one.through < snapshot.position) {
+      if (previous < target && target <= one.until) before = std::min(before, one.until - previous);
+      previous = one.until;
+    } else if (reach.until < target && reach.is_continued_by(one)) {
+      if (target <= one.until) after = one.until - reach.until;
+      reach.extend(one);
+    }
+  }
+  return after > before && after >= target - snapshot.time;
 }
 
 std::vector<Window> windows_of(const Inventory& inventory) {

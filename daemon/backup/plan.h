@@ -36,6 +36,11 @@ Reach reach_of(const StoredSnapshot& snapshot, std::span<const StoredIncremental
 Result<void> check_reach(const Reach& reach, std::optional<Nanos> target,
                          const Inventory& inventory, const std::string& damage = {});
 
+/// Whether the snapshot seems to precede `target` only because its clock was behind: earlier
+/// backups had recorded that moment already, and the snapshot's own changes jump over it when the
+/// clock is corrected. A restore of that moment must begin with an earlier snapshot.
+bool is_backdated(const StoredSnapshot& snapshot, Nanos target, const Inventory& inventory);
+
 /// Every moment from `from` to `until` can be restored.
 struct Window {
   Nanos from{};

@@ -100,10 +100,11 @@ std::uint64_t bytes_up_to(const StoredSnapshot& snapshot,
 }
 
 /// Fails if only a time from a clock that was ahead says that `target` has been reached: a later
-/// snapshot has an earlier time. `last_good` is the time before that one.
+/// snapshot has a time that it jumped over. `last_good` is the time before the jump.
 Result<void> check_clock(const Inventory& inventory, const Reach& reach, Nanos last_good) {
   const auto is_earlier = [&](const StoredSnapshot& later) {
-    return later.position > reach.position && later.time + clock_step_patience < reach.until;
+    const Nanos limit = later.time + clock_step_patience;
+    return later.position > reach.position && last_good <= limit && limit < reach.until;
   };
   const auto later = std::ranges::find_if(inventory.snapshots, is_earlier);
   if (later == inventory.snapshots.end()) return {};
@@ -207,7 +208,7 @@ Result<BuiltState> build_state(Reading& reading, std::optional<Nanos> target) {
   const Inventory& inventory = reading.inventory;
   if (inventory.snapshots.empty()) return fail(ErrorCode::not_found, "there is no snapshot");
   for (auto one = inventory.snapshots.rbegin(); one != inventory.snapshots.rend(); ++one) {
-    if (target && one->time > *target) continue;
+    if (target && (one->time > *target || is_backdated(*one, *target, inventory))) continue;
     CONCLAVE_TRY(check_reach(reach_of(*one, inventory.incrementals), target, inventory));
     reading.expect(bytes_up_to(*one, inventory.incrementals, target));
     auto file = fetch_snapshot(reading, *one);

@@ -69,6 +69,39 @@ TEST(Plan, incrementals_may_overlap_each_other_and_the_snapshot) {
                       why_not(inventory, seconds(21)));
 }
 
+/// Entries 0 to 1,000, with a snapshot at 0 and 550. The clock is wrong by `error` from 500 to 600.
+Inventory with_wrong_clock(seconds error) {
+  const auto time_of = [&](int index) {
+    return seconds(index) + (index > 500 && index <= 600 ? error : seconds(0));
+  };
+  Inventory inventory{{snapshot_at(0), snapshot_at(550)}};
+  inventory.snapshots.back().time = time_of(550);
+  for (int index = 10; index <= 1000; index += 10) {
+    inventory.incrementals.push_back(incremental_of(static_cast<std::uint64_t>(index - 10), index));
+    inventory.incrementals.back().until = time_of(index);
+  }
+  return inventory;
+}
+
+TEST(Plan, a_snapshot_from_a_clock_that_was_behind_is_no_basis_for_earlier_moments) {
+  const Inventory inventory = with_wrong_clock(seconds(-3600));
+  for (int moment = 1; moment <= 1000; ++moment) {
+    EXPECT_EQ(is_backdated(inventory.snapshots.back(), seconds(moment), inventory), moment <= 500)
+        << moment;
+  }
+}
+
+TEST(Plan, no_snapshot_is_backdated_by_a_clock_that_was_right_or_ahead) {
+  for (const seconds error : {seconds(0), seconds(200), seconds(3600)}) {
+    Inventory inventory = with_wrong_clock(error);
+    inventory.snapshots.push_back(snapshot_at(610));
+    for (const StoredSnapshot& snapshot : inventory.snapshots) {
+      for (int moment = 1; moment <= 1000; ++moment)
+        EXPECT_FALSE(is_backdated(snapshot, seconds(moment), inventory)) << moment;
+    }
+  }
+}
+
 TEST(Plan, a_gap_is_named_with_the_moments_around_it) {
   const Inventory inventory{
       {snapshot_at(10), snapshot_at(30), snapshot_at(35)},
