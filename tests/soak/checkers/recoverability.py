@@ -9,10 +9,12 @@ import time
 from checkers.checker import Checker
 from clients.heartbeats import KEY
 from clients.keyspaces import KEYSPACES, insist
+from testbed.datacenter import WAIT_S
 
 STATUS = "/v1/operator/backup"
 WALL_OFFSET_S = time.time() - time.monotonic()
 TOLERANCE_S = 0.05
+CLOCK_STEP_S = 60  # Backups follow a corrected clock after this time.
 
 
 def moment_text(moment):
@@ -34,15 +36,21 @@ class Recoverability(Checker):
         if "backups" in self.site.traits and not self.run.step.replaces:
             self.run.step.spawn(self.collect_claims)
 
+    def has_wrong_times(self):
+        return any(server.started_with_wrong_clock for server in self.run.cluster.servers)
+
     def claim_after(self, earliest):
         """Returns the last restorable moment, as a monotonic time and as text, if it is after
-        `earliest`. A claim about the future is taken as one about the present."""
+        `earliest`. A claim about the future is taken as one about the present, unless a server
+        started with a wrong clock: then the guarantee does not hold until the times are right."""
         reply = self.run.cluster.console().ask("GET", STATUS, timeout=2)
         text = reply.status == 200 and reply.json()["RestorableUntil"]
         if not text:
             return None
         claim = datetime.datetime.fromisoformat(text).timestamp() - WALL_OFFSET_S
         if claim > time.monotonic() + TOLERANCE_S:
+            if self.has_wrong_times():
+                return None
             claim = time.monotonic()
             text = moment_text(claim)
         return (claim, text) if claim > earliest + TOLERANCE_S else None
@@ -57,7 +65,8 @@ class Recoverability(Checker):
         now, cluster = time.monotonic(), self.run.cluster
         return cluster.wait(lambda: self.claim_after(now),
                             lambda: "no new moment can be restored: "
-                                    + cluster.console().run("backup", "status")[1], self.guarantee)
+                                    + cluster.console().run("backup", "status")[1], self.guarantee,
+                            WAIT_S + CLOCK_STEP_S * self.has_wrong_times())
 
     def check(self):
         if "backups" not in self.site.traits:

@@ -4,7 +4,7 @@ import contextlib
 import time
 from email.utils import parsedate_to_datetime
 
-from events.event import event, follower, impaired, last, roles
+from events.event import event, follower, impaired, killed, last, roles
 
 HOUR_S = 3600
 
@@ -56,3 +56,23 @@ def clock_behind(run, rnd):
     victim = follower(run, rnd)
     with shifted(victim, -1):
         last(run, "clock", victim.node, "clock|not responding")
+
+
+def restart_with_clock(run, rnd, hours):
+    victim = roles(run, rnd)[0]
+    with without_joins(run.site), shifted(victim, hours):
+        with killed(victim):
+            pass
+        time.sleep(3)
+
+
+@event("clocks processes", needs="single")
+def starts_with_clock_behind(run, rnd):
+    """The only server is killed, and its clock is an hour behind for the first 3 s of its start."""
+    restart_with_clock(run, rnd, -1)
+
+
+@event("clocks processes", needs="single")
+def starts_with_clock_ahead(run, rnd):
+    """The only server is killed, and its clock is an hour ahead for the first 3 s of its start."""
+    restart_with_clock(run, rnd, 1)
