@@ -137,6 +137,11 @@ class OneServer(unittest.TestCase):
         self.assertEqual(response["header"]["revision"], second)
 
     def test_long_leases_of_a_stream_share_log_entries(self):
+        """A busy machine can split a burst into more entries, so the best of five counts."""
+        entries = [self.count_entries_of_a_burst_of_renewals() for _ in range(5)]
+        self.assertLess(min(entries), 50, entries)
+
+    def count_entries_of_a_burst_of_renewals(self):
         long, short = self.etcd.grant(3600), self.etcd.grant(300)
         requests = [etcd_wire.encode("Lease", {"ID": lease}) for lease in [long] * 200 + [short]]
         body = b"".join(len(one).to_bytes(5, "big") + one for one in requests)
@@ -156,8 +161,7 @@ class OneServer(unittest.TestCase):
             ttls.append(etcd_wire.decode("LeaseReply", data[5:end])["TTL"])
             data = data[end:]
         self.assertCountEqual(ttls, [3600] * 200 + [300])
-        # One after another, they would take 200 entries. How many share one depends on the timing.
-        self.assertLess(self.etcd.call("Status")["raftIndex"] - index, 200)
+        return self.etcd.call("Status")["raftIndex"] - index
 
     def test_a_lock_at_the_gateway_ends_at_its_deadline_and_leaves_the_queue(self):
         self.etcd.call("Lock", name="lock", lease=self.etcd.grant(300))
