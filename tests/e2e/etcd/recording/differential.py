@@ -121,6 +121,7 @@ class Stream:
     def __init__(self, messages, cancel, is_watch, text=False):
         self.arrived, self.cancel, self.is_watch, self.text = queue.Queue(), cancel, is_watch, text
         self.requests, self.unfinished, self.promised = None, {}, {}
+        self.is_keep_alive = False
         threading.Thread(target=self._receive, args=(messages,), daemon=True).start()
 
     def _receive(self, messages):
@@ -188,6 +189,16 @@ def whole_range(parts):
     for part in (one.get("range_response", {}) for one in parts):
         merged = {**merged, **part, "kvs": merged.get("kvs", []) + part.get("kvs", [])}
     return merged
+
+
+def matched_by_lease(expected, responses):
+    """Orders a keep-alive stream like `expected`, because renewals can overtake each other."""
+    rest, ordered = list(responses), []
+    for lease in (one.get("ID") for one in expected if "end" not in one):
+        places = [n for n, one in enumerate(rest) if "end" not in one and one.get("ID") == lease]
+        if places:
+            ordered.append(rest.pop(places[0]))
+    return ordered + rest
 
 
 def masked(value, fields):
@@ -318,6 +329,7 @@ class Player:
         self.streams[step["name"]] = Stream(call, lambda: (call.cancel(), requests.put(None)),
                                             step["method"] == "Watch")
         self.streams[step["name"]].requests = requests
+        self.streams[step["name"]].is_keep_alive = step["method"] == "LeaseKeepAlive"
         return self._send(step)
 
     def _send(self, step):
@@ -332,6 +344,8 @@ class Player:
         lists = stream.read(count, self.patience, 0.02 if count else SILENCE)
         if sum(map(len, lists.values())) < count:
             self.patience = 1  # Do not wait long again in a scenario that has gone wrong.
+        if stream.is_keep_alive and lists:
+            lists["stream"] = matched_by_lease(step["expect"].get("stream", []), lists["stream"])
         return {name: shortened([self.names.reply(item, text=stream.text)
                                  for item in items[:step.get("first")]])
                 for name, items in lists.items()}
