@@ -42,7 +42,7 @@ Admitted Admission::admit(const Call& call) const {
   if (audit_ == nullptr) return {.refusal = refuse(call), .audit = {}};
   if (call.is_always_audited) {
     if (auto obstacle = audit_->obstacle()) {
-      return {.refusal = Refusal{.error = {ErrorCode::unavailable, std::move(*obstacle)}},
+      return {.refusal = Rejection{.error = {ErrorCode::unavailable, std::move(*obstacle)}},
               .audit = {}};
     }
   }
@@ -50,13 +50,13 @@ Admitted Admission::admit(const Call& call) const {
           .audit = AuditScope(*audit_, audit_entry_of(call, system_clock().wall_now()))};
 }
 
-std::optional<Refusal> Admission::refuse(const Call& call) const {
+std::optional<Rejection> Admission::refuse(const Call& call) const {
   if (!delay_.takes(call.urgency)) {
     if (limits_ != nullptr) limits_->count_late();
-    return Refusal{.error = {ErrorCode::too_many,
-                             "this server is overloaded: try again later or use another server",
-                             Reason::overloaded},
-                   .retry_after = retry_after_overload};
+    return Rejection{.error = {ErrorCode::too_many,
+                               "this server is overloaded: try again later or use another server",
+                               Reason::overloaded},
+                     .retry_after = retry_after_overload};
   }
   if (limits_ == nullptr || !limits_->is_on()) return std::nullopt;
   return limits_->refuse(call, system_clock().boot_now());

@@ -39,8 +39,8 @@ class AuditScope {
 };
 
 struct Admitted {
-  std::optional<Refusal> refusal;  ///< If set, respond with this and do not run the request.
-  AuditScope audit;                ///< Must be finished even after a refusal.
+  std::optional<Rejection> refusal;  ///< If set, respond with this and do not run the request.
+  AuditScope audit;                  ///< Must be finished even after a refusal.
 };
 
 /// Admits requests, using the process-wide audit log and rate limits that existed at construction.
@@ -58,7 +58,7 @@ class Admission {
   }
 
  private:
-  std::optional<Refusal> refuse(const Call& call) const;
+  std::optional<Rejection> refuse(const Call& call) const;
 
   AuditLog* audit_ = AuditLog::of_process();
   RequestLimits* limits_ = RequestLimits::of_process();

@@ -91,7 +91,7 @@ void RequestLimits::count_late() {
   late_.add();
 }
 
-std::optional<Refusal> RequestLimits::refuse(const Call& call, Nanos now) {
+std::optional<Rejection> RequestLimits::refuse(const Call& call, Nanos now) {
   if (call.urgency == Urgency::vital) return std::nullopt;
   const bool writes = call.writes;
   const std::string host = host_of(std::string(call.address));
@@ -118,8 +118,9 @@ std::optional<Refusal> RequestLimits::refuse(const Call& call, Nanos now) {
               "limit_enforced={}",
               call.address, scope_words[scope].label, operations[writes ? 1 : 0], enforced);
     if (!enforced) continue;
-    return Refusal{.error = {ErrorCode::too_many, scope_words[scope].refusal, Reason::rate_limited},
-                   .retry_after = next - burst - now};
+    return Rejection{
+        .error = {ErrorCode::too_many, scope_words[scope].refusal, Reason::rate_limited},
+        .retry_after = next - burst - now};
   }
   // Only admitted requests consume quota.
   for (const auto& [paid_at, next] : owed) {

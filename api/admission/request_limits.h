@@ -21,7 +21,7 @@
 
 namespace conclave::api {
 
-struct Refusal {
+struct Rejection {
   Error error;
   Nanos retry_after{};  ///< Zero: unknown.
 };
@@ -44,7 +44,7 @@ class RequestLimits {
   bool is_on() const { return is_on_.load(std::memory_order_relaxed); }
   Nanos overload_delay() const { return overload_delay_.load(std::memory_order_relaxed); }
   /// ErrorCode::too_many for a call over a limit. `now` is from Clock::boot_now().
-  std::optional<Refusal> refuse(const Call& call, Nanos now);
+  std::optional<Rejection> refuse(const Call& call, Nanos now);
   /// Counts a request that was shed because its loop is overloaded (loop_delay.h).
   void count_late();
 

@@ -11,17 +11,17 @@
 
 namespace conclave::api {
 
-using JsonPath = std::initializer_list<std::string_view>;
+using MemberNames = std::initializer_list<std::string_view>;
 
 /// nullptr if a member on the way is missing. Case matters.
-inline const JsonValue* value_at(const JsonValue& root, JsonPath path) {
+inline const JsonValue* value_at(const JsonValue& root, MemberNames path) {
   const JsonValue* at = &root;
   for (const std::string_view name : path) at = at == nullptr ? nullptr : at->find_exact(name);
   return at;
 }
 
 /// A string, or a number in decimal; "" for anything else.
-inline std::string text_at(const JsonValue& root, JsonPath path) {
+inline std::string text_at(const JsonValue& root, MemberNames path) {
   const JsonValue* value = value_at(root, path);
   if (value == nullptr) return {};
   if (std::int64_t number = 0; value->to_i64(number)) return std::to_string(number);
@@ -29,7 +29,7 @@ inline std::string text_at(const JsonValue& root, JsonPath path) {
 }
 
 /// Empty for anything but an array.
-inline std::span<const JsonValue> items_at(const JsonValue& root, JsonPath path) {
+inline std::span<const JsonValue> items_at(const JsonValue& root, MemberNames path) {
   const JsonValue* value = value_at(root, path);
   if (value == nullptr || value->if_array() == nullptr) return {};
   return *value->if_array();

@@ -81,7 +81,7 @@ Call call_of(const Request& request, std::string_view endpoint) {
           .certificate = request.client_certificate};
 }
 
-Response refusal_response(const Refusal& refusal) {
+Response refusal_response(const Rejection& refusal) {
   Response response = error_response(refusal.error);
   if (refusal.retry_after > Nanos{}) {
     const auto seconds = std::chrono::ceil<std::chrono::seconds>(refusal.retry_after);

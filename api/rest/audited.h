@@ -16,7 +16,7 @@ std::string audited_path(std::string_view path);
 /// sessions, locks and tasks, and TTL checks. The result borrows from both arguments.
 Call call_of(const Request& request, std::string_view endpoint);
 
-Response refusal_response(const Refusal& refusal);
+Response refusal_response(const Rejection& refusal);
 AuditResult audit_result_of(const Response& response);
 
 /// Runs `work`, then completes the audit entry in `scope` with the response.
