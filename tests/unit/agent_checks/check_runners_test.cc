@@ -84,15 +84,16 @@ TEST_F(Runners, what_speaks_udp_http2_and_with_systemd_runs_too) {
   const std::string gone = target.host_port();
   target.close();
   std::vector<api::CheckDefinition> checks(4);
-  checks[0].udp = gone;
+  const ReservedPort udp(SOCK_DGRAM);
+  checks[0].udp = udp.host_port();
   checks[1].grpc = gone + "/web";
   checks[2].h2ping = gone;
   checks[3].os_service = "no such unit";
   for (api::CheckDefinition& check : checks) check.interval = 1s;
   register_service("web", checks);
-  const std::vector<std::string> outputs = {"read udp " + gone, "rpc error: code = Unavailable",
-                                            "Failed to dial to " + gone,
-                                            "\"no such unit\" is not a valid unit name"};
+  const std::vector<std::string> outputs = {
+      "read udp " + udp.host_port(), "rpc error: code = Unavailable", "Failed to dial to " + gone,
+      "\"no such unit\" is not a valid unit name"};
   for (std::size_t index = 0; index < outputs.size(); ++index) {
     const std::string id = "service:web:" + std::to_string(index + 1);
     const auto has_run = [&] { return row(id).output.starts_with(outputs[index]); };

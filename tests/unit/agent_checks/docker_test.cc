@@ -26,7 +26,7 @@ std::string frame(char stream, const std::string& text) {
 
 class DockerCheck : public testing::Test {
  protected:
-  CheckResult run(std::uint64_t limit = 4096, Nanos timeout = {}) {
+  CheckResult run(std::uint64_t limit = 4096, Nanos timeout = long_timeout) {
     api::CheckDefinition check;
     check.timeout = timeout;
     check.docker_container_id = "f972";
@@ -88,6 +88,9 @@ TEST_F(DockerCheck, is_judged_by_an_exit_code_that_comes_after_the_output) {
   engine.answer_in_turn({Target::http("200 OK", R"({"Running":true,"ExitCode":0})"),
                          Target::http("200 OK", R"({"Running":false,"ExitCode":1})")});
   EXPECT_EQ(run().status, CheckStatus::warning);
+}
+
+TEST_F(DockerCheck, stops_asking_for_the_exit_code_in_real_time) {
   engine.answer(Target::http("200 OK", R"({"Id":"e1","Running":true,"ExitCode":null})"));
   EXPECT_EQ(run(8, 1s).output,
             "Unable to inspect the exec instance: the Docker daemon returned no exit code");

@@ -17,9 +17,6 @@
 namespace conclave::agent {
 namespace {
 
-/// Much longer than any successful run takes.
-constexpr timeval patience{10, 0};
-
 void require(bool done, const char* what) {
   if (!done) throw std::runtime_error(what);
 }
@@ -171,7 +168,6 @@ void Http2Server::run() {
   for (;;) {
     const int client = ::accept4(listening_, nullptr, nullptr, SOCK_CLOEXEC);
     if (client < 0) return;
-    ::setsockopt(client, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
     serve(client);
     ::close(client);
   }

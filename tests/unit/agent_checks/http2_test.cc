@@ -26,7 +26,7 @@ constexpr char not_serving = 2;
 class Http2Probes : public testing::Test {
  protected:
   CheckResult grpc(const std::string& target, bool through_tls = false,
-                   const std::string& server_name = {}, Nanos timeout = {},
+                   const std::string& server_name = {}, Nanos timeout = long_timeout,
                    std::uint64_t output_max = 4096) {
     api::CheckDefinition check;
     check.grpc = target;
@@ -36,20 +36,16 @@ class Http2Probes : public testing::Test {
     return result_of(loop, probe_grpc(loop, check, output_max, tls));
   }
   CheckResult ping(const std::string& target, std::optional<bool> through_tls = false,
-                   Nanos timeout = {}) {
+                   Nanos timeout = long_timeout) {
     api::CheckDefinition check;
     check.h2ping = target;
     check.h2ping_use_tls = through_tls;
     check.timeout = timeout;
     return result_of(loop, probe_h2ping(loop, check, tls));
   }
-  static std::string refused() {
-    Loop other("other");
-    Target gone(other);
-    return gone.host_port();
-  }
 
   Loop loop{"agent"};
+  const ReservedPort nobody;
   const Authority authority;
   const TemporaryFile root{authority.certificate()};
   const CertificateWish here{.addresses = {"127.0.0.1"}};
@@ -71,8 +67,15 @@ TEST_F(Http2Probes, grpc_passes_when_the_server_says_serving) {
   EXPECT_EQ(seen.head.at(":authority"), server.host_port());
   EXPECT_EQ(seen.head.at("content-type"), "application/grpc");
   EXPECT_EQ(seen.head.at("te"), "trailers");
-  EXPECT_EQ(seen.head.at("grpc-timeout"), "10000m");
+  EXPECT_EQ(seen.head.at("grpc-timeout"), "60000m");
   EXPECT_EQ(seen.body, std::string(5, '\0'));
+}
+
+TEST_F(Http2Probes, grpc_allows_ten_seconds_of_real_time_by_default) {
+  Http2Server server({.body = health(serving)});
+  EXPECT_EQ(grpc(server.host_port(), false, "", {}).status, CheckStatus::passing);
+  server.stop();
+  EXPECT_EQ(server.seen().at(0).head.at("grpc-timeout"), "10000m");
 }
 
 TEST_F(Http2Probes, grpc_asks_for_the_service_that_is_named) {
@@ -136,7 +139,7 @@ TEST_F(Http2Probes, grpc_takes_only_so_much_of_an_answer) {
             "too large");
   const Http2Server wordy(
       {.trailers = {{"grpc-status", "2"}, {"grpc-message", std::string(15 << 10, 'x')}}});
-  EXPECT_EQ(grpc(wordy.host_port(), false, "", {}, 40).output,
+  EXPECT_EQ(grpc(wordy.host_port(), false, "", long_timeout, 40).output,
             "rpc error: code = Unknown desc = xxxxxxx");
   const Http2Server wordier({.trailers = {{"grpc-message", std::string(17 << 10, 'x')}}});
   EXPECT_EQ(grpc(wordier.host_port()).output,
@@ -145,7 +148,7 @@ TEST_F(Http2Probes, grpc_takes_only_so_much_of_an_answer) {
 }
 
 TEST_F(Http2Probes, grpc_is_critical_when_nobody_listens) {
-  const std::string target = refused();
+  const std::string target = nobody.host_port();
   const CheckResult result = grpc(target + "/web");
   EXPECT_EQ(result.status, CheckStatus::critical);
   EXPECT_EQ(
@@ -198,7 +201,7 @@ TEST_F(Http2Probes, a_ping_goes_through_tls_unless_told_not_to) {
 }
 
 TEST_F(Http2Probes, a_ping_fails_with_what_went_wrong) {
-  const std::string target = refused();
+  const std::string target = nobody.host_port();
   EXPECT_EQ(ping(target).output, "Failed to dial to " + target + ": dial tcp " + target +
                                      ": connect: connection refused");
   EXPECT_EQ(ping("web").output,

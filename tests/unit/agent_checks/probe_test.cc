@@ -155,7 +155,7 @@ TEST_F(Probes, http_passes_a_healthy_service_whatever_its_answer_looks_like) {
             "HTTP GET " + target.url() + ": 200 Output: fine");
 }
 
-TEST_F(Probes, http_passes_a_healthy_service_whose_body_has_no_end) {
+TEST_F(Probes, http_passes_a_healthy_service_whose_body_has_no_end_in_real_time) {
   Target target(loop);
   target.keep_open();
   target.answer("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nfine\r\n");

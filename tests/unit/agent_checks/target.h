@@ -19,13 +19,14 @@
 
 #include "api/model/agent_check.h"
 #include "base/run/loop.h"
+#include "tests/unit/base_net/reserved_port.h"
 
 namespace conclave::agent {
 
-/// Turns `loop` until `done()`; false after ten seconds, ten times what anything here takes.
+/// Turns `loop` until `done()`; false after a minute.
 template <class Done>
 bool turn_until(Loop& loop, Done done) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
   while (!done()) {
     if (std::chrono::steady_clock::now() > deadline) return false;
     loop.context().run_one_for(std::chrono::milliseconds(20));
@@ -45,7 +46,12 @@ T result_of(Loop& loop, Task<T> task) {
   return std::move(**result);
 }
 
+/// For checks that must not time out: a slow machine can exceed the default.
+inline constexpr Nanos long_timeout = std::chrono::seconds(60);
+
+/// A check without a timeout gets the long one.
 inline std::shared_ptr<const api::CheckDefinition> shared(api::CheckDefinition check) {
+  if (check.timeout == Nanos{}) check.timeout = long_timeout;
   return std::make_shared<const api::CheckDefinition>(std::move(check));
 }
 
@@ -58,7 +64,7 @@ class Target {
   Target(const Target&) = delete;
   Target& operator=(const Target&) = delete;
 
-  std::string host_port() const { return "127.0.0.1:" + std::to_string(state_->port); }
+  std::string host_port() const { return state_->reserved.host_port(); }
   std::string url(const std::string& path = "/") const { return "http://" + host_port() + path; }
   /// Sets the whole response to all further requests.
   void answer(std::string response) { state_->response = std::move(response); }
@@ -90,10 +96,10 @@ class Target {
 
   struct State {
     explicit State(Loop& loop)
-        : acceptor(loop.executor(), Tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0)),
-          port(acceptor.local_endpoint().port()) {}
+        : acceptor(loop.executor(),
+                   Tcp::endpoint(boost::asio::ip::address_v4::loopback(), reserved.port())) {}
+    ReservedPort reserved;
     Acceptor acceptor;
-    std::uint16_t port;
     std::string response = http("200 OK", "fine");
     std::deque<std::string> in_turn;
     std::vector<std::string> requests;

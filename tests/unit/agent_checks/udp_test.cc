@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "agent/checks/probes.h"
+#include "base/net/names.h"
+#include "base/run/clock.h"
 #include "tests/unit/agent_checks/target.h"
 
 namespace conclave::agent {
@@ -18,7 +20,7 @@ using Udp = boost::asio::ip::udp;
 
 class UdpProbes : public testing::Test {
  protected:
-  CheckResult probe(std::string target, Nanos timeout = 5s) {
+  CheckResult probe(std::string target, Nanos timeout = long_timeout) {
     api::CheckDefinition check;
     check.udp = std::move(target);
     check.timeout = timeout;
@@ -69,16 +71,21 @@ TEST_F(UdpProbes, silence_passes_after_the_timeout) {
 }
 
 TEST_F(UdpProbes, nobody_there_is_critical) {
-  const std::string there = target();
-  socket.close();
+  const ReservedPort nobody(SOCK_DGRAM);
+  const std::string there = nobody.host_port();
   const CheckResult result = probe(there);
   EXPECT_EQ(result.status, CheckStatus::critical);
   EXPECT_EQ(result.output, "read udp " + there + ": read: connection refused");
 }
 
 TEST_F(UdpProbes, names_are_looked_up) {
+  // The first address of localhost is ::1 on some machines.
+  const auto found =
+      result_of(loop, look_up(loop, "localhost", system_clock().boot_now() + long_timeout));
+  socket = Socket(loop.executor(), Udp::endpoint(found.value().at(0), 0));
+  answer_with("a");
   const std::string port = target().substr(9);
-  EXPECT_EQ(probe("localhost" + port, 100ms).status, CheckStatus::passing);
+  EXPECT_EQ(probe("localhost" + port).status, CheckStatus::passing);
   const CheckResult result = probe("a..b:1");
   EXPECT_EQ(result.status, CheckStatus::critical);
   EXPECT_EQ(result.output, "dial udp: lookup a..b: no such host");

@@ -14,6 +14,7 @@
 #include "api/rpc/forwarded.h"
 #include "base/run/sleep.h"
 #include "tests/unit/agent_dns/sample.h"
+#include "tests/unit/base_jobs/stepped_time.h"
 
 namespace conclave::dns {
 namespace {
@@ -97,14 +98,7 @@ class FakeServers final : public api::LastingRpc, public agent::ServerCalls {
   Loop& loop_;
 };
 
-class AheadClock final : public Clock {
- public:
-  Nanos boot_now() const override { return system_clock().boot_now() + ahead; }
-  Nanos wall_now() const override { return boot_now(); }
-  Nanos ahead{};
-};
-
-class Asking : public testing::Test {
+class Asking : public SteppedTime {
  protected:
   Asking() {
     servers.learn({"a", "b"}, true);
@@ -132,15 +126,6 @@ class Asking : public testing::Test {
   static LinkDirectoryOptions directory_options() {
     return {.node = "here", .pause_min = 1ms, .bytes_per_s = 1 << 30, .retry_after = 20ms};
   }
-  void run_for(Nanos time) {
-    const Nanos end = system_clock().boot_now() + time;
-    while (system_clock().boot_now() < end) loop.run_ready();
-  }
-  bool run_until(const std::function<bool()>& holds) {
-    const Nanos end = system_clock().boot_now() + 10s;
-    while (!holds() && system_clock().boot_now() < end) loop.run_ready();
-    return holds();
-  }
   static Task<void> find_one(Asking* self, Subject subject) {
     self->found.push_back(co_await self->views->find(std::move(subject)));
   }
@@ -163,12 +148,8 @@ class Asking : public testing::Test {
     return run_until([&] { return fake.waiting_anywhere() == queries; });
   }
 
-  Metrics metrics;  // Outlives the loop, whose unfinished tasks still update it.
-  Loop loop{"test"};
-  AheadClock clock;
   FakeServers fake{loop};
   agent::ServerList servers{""};
-  JobRunner jobs{loop, clock, metrics};
   agent::Link link{jobs, fake, fake, servers, link_options(), Rng(7)};
   LinkDirectory directory{loop, loop, clock, link, directory_options(), Rng(3)};
   DnsOptions options;
@@ -200,7 +181,7 @@ TEST_F(Asking, what_does_not_exist_and_owners_cost_no_query) {
   EXPECT_FALSE((*find("10.0.0.1", Subject::Kind::owner))->is_nothing());
   run_for(20ms);
   EXPECT_EQ(fake.waiting_anywhere(), 0);
-  clock.ahead += 1100ms;
+  clock.now += 1100ms;
   EXPECT_EQ(count("nothing"), 0);
   EXPECT_EQ(fake.asked.size(), 3u);
 }
@@ -212,7 +193,7 @@ TEST_F(Asking, queries_go_with_their_views) {
   }
   // Only three queries stay open.
   EXPECT_TRUE(is_parked(3));
-  clock.ahead += 11min;
+  clock.now += 11min;
   EXPECT_EQ(count("d"), 1);
   views->sweep();
   EXPECT_TRUE(is_parked(1));
@@ -253,7 +234,7 @@ TEST_F(Asking, without_servers_it_knows_what_it_knew) {
   ASSERT_TRUE(is_parked(1));
   fake.up = {};
   ASSERT_TRUE(run_until([this] { return !link.is_connected(); }));
-  clock.ahead += 1h;
+  clock.now += 1h;
   EXPECT_EQ(count("web"), 2);
   EXPECT_EQ(count("db"), -1);
   fake.up = {{"a", true}, {"b", true}};
@@ -269,7 +250,7 @@ TEST_F(Asking, without_servers_it_knows_nothing_beyond_max_stale) {
   fake.up = {};
   ASSERT_TRUE(run_until([this] { return !link.is_connected(); }));
   EXPECT_EQ(count("web"), 2);
-  clock.ahead += 6s;
+  clock.now += 6s;
   EXPECT_EQ(count("web"), -1);
 }
 

@@ -11,6 +11,7 @@
 #include "api/http/target.h"
 #include "api/rpc/forwarded.h"
 #include "base/run/sleep.h"
+#include "tests/unit/base_jobs/stepped_time.h"
 
 namespace conclave::agent {
 namespace {
@@ -60,6 +61,7 @@ class FakeServers final : public api::LastingRpc, public ServerCalls {
       response.body = std::make_unique<OnePiece>(knows_length ? std::optional(8ull) : std::nullopt);
     }
     if (leaderless[address]) {
+      co_await sleep_for(loop_, 1ms);  // A server waits for a leader, and the clock moves.
       response.status = 500;
       response.body = std::string(api::no_cluster_leader);
     }
@@ -110,14 +112,7 @@ class FakeServers final : public api::LastingRpc, public ServerCalls {
   Condition gone_;
 };
 
-class ShiftedClock final : public Clock {
- public:
-  Nanos boot_now() const override { return system_clock().boot_now() + shift; }
-  Nanos wall_now() const override { return system_clock().wall_now() + shift; }
-  Nanos shift{};
-};
-
-class LinkTest : public testing::Test {
+class LinkTest : public SteppedTime {
  protected:
   LinkTest() { servers.learn({"a", "b"}, true); }
   ~LinkTest() override {
@@ -133,15 +128,6 @@ class LinkTest : public testing::Test {
     options.patience = 100ms;
     options.rebalance_min = options.rebalance_max = 1h;
     return options;
-  }
-  void run_for(Nanos time) {
-    const Nanos end = system_clock().boot_now() + time;
-    while (system_clock().boot_now() < end) loop.run_ready();
-  }
-  bool run_until(const std::function<bool()>& holds) {
-    const Nanos end = system_clock().boot_now() + 10s;
-    while (!holds() && system_clock().boot_now() < end) loop.run_ready();
-    return holds();
   }
   void connect() {
     jobs.start();
@@ -164,12 +150,8 @@ class LinkTest : public testing::Test {
   std::string text() { return std::get<std::string>(answer->body); }
   std::string other() const { return link.server() == "a" ? "b" : "a"; }
 
-  Loop loop{"test"};
-  Metrics metrics;
   FakeServers fake{loop};
   ServerList servers{""};
-  ShiftedClock clock;
-  JobRunner jobs{loop, clock, metrics};
   Link link{jobs, fake, fake, servers, options(), Rng(7)};
   std::optional<api::Response> answer;
 };
@@ -193,7 +175,7 @@ TEST_F(LinkTest, follows_the_pace_of_the_server_and_then_stays_longer) {
   EXPECT_EQ(link.renew_period(), 2h);
   const auto renew_after = [this](Nanos time) {
     const int before = fake.renewals;
-    clock.shift += time;
+    clock.now += time;
     jobs.run_due();
     return run_until([&] { return fake.renewals > before; });
   };
@@ -258,9 +240,10 @@ TEST_F(LinkTest, a_blocked_read_goes_on_at_another_server) {
 TEST_F(LinkTest, a_read_that_was_blocked_for_long_goes_on_as_often_as_servers_go) {
   connect();
   ask("/v1/kv/a?index=5&wait=10m");
+  const Nanos began = clock.now;
   for (const Nanos age : {60s, 120s}) {
     run_for(20ms);
-    clock.shift = age;
+    clock.now = began + age + step;
     const std::string first = link.server();
     fake.up[first] = false;
     ASSERT_TRUE(run_until([&] { return link.is_connected() && link.server() != first; }));
@@ -303,10 +286,9 @@ TEST_F(LinkTest, without_servers_requests_wait_for_a_while_and_then_no_more) {
   EXPECT_EQ(answer->status, 500);
   EXPECT_TRUE(text().starts_with("No known Consul servers")) << text();
   run_for(400ms);
-  const Nanos began = system_clock().boot_now();
   ask("/v1/kv/a");
-  ASSERT_TRUE(run_until([this] { return answer.has_value(); }));
-  EXPECT_LT(system_clock().boot_now() - began, 200ms);
+  loop.run_ready();
+  ASSERT_TRUE(answer.has_value()) << "the request waits for a timer";
   fake.up["b"] = true;
   EXPECT_TRUE(run_until([this] { return link.server() == "b"; }));
 }

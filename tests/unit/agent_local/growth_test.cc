@@ -61,7 +61,7 @@ class Growth : public testing::Test {
   LocalState state{loop, clock, local_options(), Rng(1)};
 };
 
-TEST_F(Growth, service_and_health_cost_is_independent_of_the_service_count) {
+TEST_F(Growth, service_and_health_cost_is_independent_of_the_service_count_in_real_time) {
   EXPECT_LT(growth([&](int number) {
               add(number);
               EXPECT_EQ(state.checks_of(name_of(number)).size(), 1u);
@@ -70,7 +70,7 @@ TEST_F(Growth, service_and_health_cost_is_independent_of_the_service_count) {
             much_more);
 }
 
-TEST_F(Growth, removal_cost_is_independent_of_the_service_count) {
+TEST_F(Growth, removal_cost_is_independent_of_the_service_count_in_real_time) {
   add_all();
   // The ratio is inverted: the first removal happens with the most services present.
   const double grown = growth([&](int number) {
@@ -83,7 +83,7 @@ TEST_F(Growth, removal_cost_is_independent_of_the_service_count) {
   EXPECT_TRUE(state.image().removed_checks.empty());
 }
 
-TEST_F(Growth, pending_updates_are_listed_in_one_scan) {
+TEST_F(Growth, pending_updates_are_listed_in_one_scan_in_real_time) {
   double first = 0;
   std::vector<double> costs;
   for (const int upto : {services_max / 8, services_max}) {

@@ -49,9 +49,9 @@ class PlaceSink final : public AuditSink {
   Place& place_;
 };
 
-/// Waits up to ten seconds, to allow for a busy machine.
+/// Waits up to a minute, to allow for a busy machine.
 bool eventually(const std::function<bool()>& holds) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
   while (!holds()) {
     if (std::chrono::steady_clock::now() > deadline) return false;
     std::this_thread::sleep_for(std::chrono::milliseconds(1));

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <vector>
 
@@ -53,6 +54,15 @@ class ScriptedService {
     return request.size() >= head + 4 + std::stoul(request.substr(length + 16, 20));
   }
 
+  /// A send() ends early when the process is paused and resumed.
+  static void send_all(int client, std::string_view bytes) {
+    while (!bytes.empty()) {
+      const ssize_t sent = ::send(client, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+      if (sent <= 0) return;
+      bytes.remove_prefix(static_cast<std::size_t>(sent));
+    }
+  }
+
   void serve() {
     for (std::size_t nth = 0;; ++nth) {
       const Descriptor client(::accept(listener_.get(), nullptr, nullptr));
@@ -70,7 +80,7 @@ class ScriptedService {
       if (response == silence) {
         std::ignore = ::read(client.get(), block, 1);
       } else {
-        ::send(client.get(), response.data(), response.size(), MSG_NOSIGNAL);
+        send_all(client.get(), response);
       }
     }
   }

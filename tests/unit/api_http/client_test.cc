@@ -56,6 +56,7 @@ class RawServer {
 ClientRequest request_for(std::string url) {
   ClientRequest request;
   request.url = std::move(url);
+  request.timeout = std::chrono::seconds(60);
   return request;
 }
 
@@ -264,8 +265,12 @@ TEST(Client, gives_up_at_its_deadline) {
   EXPECT_EQ(http_call_blocking(request).error().message,
             "Get \"" + silent.url() +
                 "\": context deadline exceeded (Client.Timeout exceeded while awaiting headers)");
+}
+
+TEST(Client, gives_up_a_body_at_its_deadline_in_real_time) {
   RawServer half("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nabc", false);
-  request.url = half.url();
+  ClientRequest request = request_for(half.url());
+  request.timeout = std::chrono::milliseconds(500);
   EXPECT_EQ(http_call_blocking(request).error().message,
             "Get \"" + half.url() +
                 "\": context deadline exceeded (Client.Timeout or context cancellation while "

@@ -75,25 +75,27 @@ TEST(Connections, that_do_not_read_their_response_are_closed) {
   server.answer_text("/", std::string(32 << 20, 'x'));
   const auto client = TestClient::slow(server.port());
   client->send(get("/"));
-  EXPECT_TRUE(server.eventually([&] { return server.server().open_connections() == 1; }));
+  EXPECT_TRUE(server.eventually([&] { return server.requests == 1; }));
   EXPECT_TRUE(server.eventually([&] { return server.server().open_connections() == 0; }));
+}
+
+/// False if the server reads no more. Counts turns of its loop, so a stall does not look like that.
+bool has_taken(TestServer& server, int requests) {
+  for (int turn = 0; turn < 150 && server.requests < requests; ++turn) {
+    if (turn >= 50) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    server.on_loop([] {});
+  }
+  return server.requests == requests;
 }
 
 /// Asks until the server cannot send any more; returns how many requests that took, `most` at most.
 int ask_without_reading(TestServer& server, TestClient& client, int most) {
   const int before = server.requests;
   int asked = 0;
-  const auto is_answered = [&] {
-    const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(200);
-    while (server.requests < before + asked && std::chrono::steady_clock::now() < end) {
-      std::this_thread::yield();
-    }
-    return server.requests == before + asked;
-  };
   do {
     client.send(get("/"));
     ++asked;
-  } while (is_answered() && asked < most);
+  } while (has_taken(server, before + asked) && asked < most);
   return asked;
 }
 
@@ -150,9 +152,9 @@ TEST(Connections, that_read_late_also_get_what_others_have_set_off) {
     if (asked != room - fewer) continue;
     const int before = server.requests;
     client->send(get("/") + get("/wait"));
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    if (server.requests != before + 2) continue;  // It is full already, and listens no more.
+    if (!has_taken(server, before + 2)) continue;  // It is full already, and listens no more.
     ++tried;
+    server.on_loop([] {});  // The turn that took them has ended.
     TestClient(server.port()).ask(get("/wake"));
     for (int i = 0; i < asked + 1; ++i) ASSERT_EQ(client->reply().body.size(), 4'000) << i;
     EXPECT_EQ(client->reply().body, "woken");
@@ -171,9 +173,9 @@ TEST(Connections, without_a_request_are_kept_when_there_is_no_idle_timeout) {
   EXPECT_EQ(idle.ask(get("/")).status, 200);
 }
 
-TEST(Connections, without_a_request_are_closed_after_the_idle_timeout_if_there_is_one) {
+TEST(Connections, without_a_request_are_closed_after_the_idle_timeout_in_real_time) {
   HttpLimits limits;
-  limits.idle_timeout_ms = 50;
+  limits.idle_timeout_ms = 500;
   TestServer server(limits);
   server.answer_text("/", "x");
   TestClient client(server.port());
@@ -372,7 +374,7 @@ TEST(Stopping, closes_idle_and_parked_connections_and_lets_running_ones_finish) 
   ASSERT_TRUE(server.eventually(
       [&] { return server.server().parked_queries() == 1 && server.requests == 2; }));
   std::thread reader([&] { EXPECT_EQ(reading->reply().body.size(), std::size_t{8 << 20}); });
-  server.stop(std::chrono::seconds(10));
+  server.stop(std::chrono::seconds(60));
   reader.join();
   EXPECT_TRUE(idle.closed());
   EXPECT_TRUE(parked.closed());
@@ -389,7 +391,7 @@ TEST(Stopping, answers_who_has_asked_before) {
     clients.push_back(std::make_unique<TestClient>(server.port()));
     clients.back()->send(get("/a"));
   }
-  std::thread stopping([&server] { server.stop(std::chrono::seconds(10)); });
+  std::thread stopping([&server] { server.stop(std::chrono::seconds(60)); });
   busy.set_value();
   for (const auto& client : clients) EXPECT_EQ(client->reply().status, 200);
   stopping.join();

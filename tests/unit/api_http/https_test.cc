@@ -25,13 +25,13 @@ class TlsClient {
     if (identity != nullptr) present(*identity);
     session_.reset(SSL_new(context_.get()));
     descriptor_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    const timeval patience{10, 0};
+    const timeval patience{60, 0};
     ::setsockopt(descriptor_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
     sockaddr_in at{.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {}, .sin_zero = {}};
     at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     EXPECT_EQ(::connect(descriptor_, reinterpret_cast<const sockaddr*>(&at), sizeof at), 0);
     SSL_set_fd(session_.get(), descriptor_);
-    is_connected_ = SSL_connect(session_.get()) == 1;
+    is_connected_ = uninterrupted([this] { return SSL_connect(session_.get()); }) == 1;
   }
   ~TlsClient() {
     session_.reset();
@@ -54,7 +54,7 @@ class TlsClient {
     std::string all;
     char bytes[4096];
     while (!all.ends_with(end)) {
-      const int size = SSL_read(session_.get(), bytes, sizeof bytes);
+      const int size = uninterrupted([&] { return SSL_read(session_.get(), bytes, sizeof bytes); });
       if (size <= 0) break;
       all.append(bytes, static_cast<std::size_t>(size));
     }
@@ -66,6 +66,14 @@ class TlsClient {
   }
 
  private:
+  /// A read with a timeout fails with EINTR when the process is paused and resumed.
+  static int uninterrupted(const std::function<int()>& read) {
+    for (;;) {
+      errno = 0;
+      const int result = read();
+      if (result > 0 || errno != EINTR) return result;
+    }
+  }
   void present(const Identity& identity) {
     BIO* in = BIO_new_mem_buf(identity.certificate.data(), -1);
     X509* certificate = PEM_read_bio_X509(in, nullptr, nullptr, nullptr);
@@ -89,7 +97,7 @@ class Https : public testing::Test {
  protected:
   /// OpenSSL uses write(2), which raises SIGPIPE if the server has closed.
   static void SetUpTestSuite() { std::signal(SIGPIPE, SIG_IGN); }
-  void start(bool verify = false, HttpLimits limits = {}) {
+  void start(bool verify = false, HttpLimits limits = patient_limits()) {
     server = std::make_unique<TestServer>(limits);
     options = {.ca_file = root.path(),
                .certificate_file = certificate.path(),
@@ -185,7 +193,7 @@ TEST_F(Https, handshake_times_out) {
 }
 
 TEST_F(Https, counts_handshakes_in_the_per_address_limit) {
-  start(false, {.connections_per_client_max = 2});
+  start(false, {.connections_per_client_max = 2, .handshake_timeout_ms = 120'000});
   const TestClient first(port);
   const TestClient second(port);
   ASSERT_TRUE(server->eventually([&] { return server->server().open_connections() == 2; }));

@@ -45,6 +45,14 @@ Task<void> stop_then(HttpServer* server, Nanos grace, std::promise<void>* done) 
   done->set_value();
 }
 
+/// A recv() with a timeout fails with EINTR when the process is paused and resumed.
+ssize_t receive_some(int descriptor, char* bytes, std::size_t size) {
+  for (;;) {
+    const ssize_t got = ::recv(descriptor, bytes, size, 0);
+    if (got >= 0 || errno != EINTR) return got;
+  }
+}
+
 Task<Response> ready(Response response) { co_return response; }
 
 }  // namespace
@@ -95,7 +103,7 @@ void TestServer::serve(int descriptor) {
 }
 
 bool TestServer::eventually(const std::function<bool()>& condition) const {
-  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(60);
   while (!condition()) {
     if (std::chrono::steady_clock::now() > end) return false;
     std::this_thread::yield();
@@ -133,7 +141,7 @@ Response TestServer::body_too_large(const Request&, std::uint64_t declared_bytes
 
 TestClient::TestClient(std::uint16_t port) {
   descriptor_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const timeval patience{10, 0};
+  const timeval patience{60, 0};
   ::setsockopt(descriptor_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
   sockaddr_in address{};
   address.sin_family = AF_INET;
@@ -156,7 +164,7 @@ std::unique_ptr<TestClient> TestClient::slow(std::uint16_t port) {
   const int descriptor = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   const int window = 4096;
   ::setsockopt(descriptor, SOL_SOCKET, SO_RCVBUF, &window, sizeof window);
-  const timeval patience{10, 0};
+  const timeval patience{60, 0};
   ::setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
   sockaddr_in address{};
   address.sin_family = AF_INET;
@@ -187,7 +195,7 @@ void TestClient::shut_writing() { ::shutdown(descriptor_, SHUT_WR); }
 
 bool TestClient::fill() {
   char bytes[16 * 1024];
-  const ssize_t n = ::recv(descriptor_, bytes, sizeof bytes, 0);
+  const ssize_t n = receive_some(descriptor_, bytes, sizeof bytes);
   if (n <= 0) return false;
   buffer_.append(bytes, static_cast<std::size_t>(n));
   return true;
@@ -254,7 +262,7 @@ std::string TestClient::rest() {
 
 bool TestClient::closed() {
   char byte;
-  const ssize_t n = ::recv(descriptor_, &byte, 1, 0);
+  const ssize_t n = receive_some(descriptor_, &byte, 1);
   return n == 0 || (n < 0 && errno == ECONNRESET);
 }
 

@@ -19,9 +19,17 @@ namespace conclave::api {
 /// What a path answers. Runs on the loop's thread.
 using Answer = std::function<Task<Response>(Request)>;
 
+/// The default limits, but with timeouts that a slow machine does not reach.
+inline HttpLimits patient_limits() {
+  return {.handshake_timeout_ms = 120'000,
+          .header_timeout_ms = 120'000,
+          .body_timeout_ms = 120'000,
+          .write_timeout_ms = 120'000};
+}
+
 class TestServer final : public HttpServer::Handler {
  public:
-  explicit TestServer(HttpLimits limits = {});
+  explicit TestServer(HttpLimits limits = patient_limits());
   ~TestServer() override;
 
   /// Before requests come in.
@@ -37,7 +45,7 @@ class TestServer final : public HttpServer::Handler {
   /// server().stop(), waited for.
   void stop(Nanos grace);
   void serve(int descriptor);
-  /// Waits until the condition holds; false after ten seconds.
+  /// Waits until the condition holds; false after a minute.
   bool eventually(const std::function<bool()>& condition) const;
 
   /// Keeps the completion of a parked query for the test to call.
@@ -63,7 +71,7 @@ class TestServer final : public HttpServer::Handler {
   std::thread thread_;
 };
 
-/// A blocking connection. Reads give up after ten seconds, which no healthy run comes near.
+/// A blocking connection. Reads give up after a minute, which no healthy run comes near.
 class TestClient {
  public:
   explicit TestClient(std::uint16_t port);
@@ -94,7 +102,7 @@ class TestClient {
   std::string some(std::size_t bytes);
   /// Everything until the server closes.
   std::string rest();
-  /// True when the server has closed (or closes within ten seconds).
+  /// True when the server has closed (or closes within a minute).
   bool closed();
 
  private:

@@ -82,7 +82,7 @@ struct Gate {
 
 class Calls : public testing::Test {
  protected:
-  Calls() { options.silence_ms_max = 2'000; }
+  Calls() { options.silence_ms_max = options.dial_timeout_ms = 60'000; }
 
   void start() {
     server = std::make_unique<RpcServer>(
@@ -96,7 +96,7 @@ class Calls : public testing::Test {
     });
     if (on_http) server->add_lasting(RpcMethod::http, on_http);
     listener = std::make_unique<Listener>(
-        loop, ListenerLimits{}, server_keys,
+        loop, ListenerLimits{.hello_timeout_ms = 120'000}, server_keys,
         [this](std::shared_ptr<FramedStream> stream, const Hello& hello) {
           ++connections;
           if (is_deaf) {

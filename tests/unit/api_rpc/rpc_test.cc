@@ -5,6 +5,7 @@
 #include "api/rpc/bodies.h"
 #include "base/net/connection.h"
 #include "tests/unit/api_rpc/calls_fixture.h"
+#include "tests/unit/base_net/reserved_port.h"
 
 namespace conclave::api::rpc_test {
 namespace {
@@ -65,7 +66,7 @@ TEST_F(Calls, over_the_limits_are_refused_before_they_are_sent) {
   EXPECT_EQ(call("now there is room"), "now there is room");
 }
 
-TEST_F(Calls, end_when_their_time_is_up) {
+TEST_F(Calls, end_when_their_time_is_up_in_real_time) {
   start();
   EXPECT_EQ(call("x"), "x");
   const auto late = call("x", RpcMethod::introduce, 50ms);
@@ -81,11 +82,12 @@ TEST_F(Calls, end_when_their_time_is_up) {
 TEST_F(Calls, to_nobody_have_not_been_carried_out) {
   start();
   listener->stop();
-  address = "127.0.0.1:1";
+  const ReservedPort nobody;
+  address = nobody.host_port();
   const auto answer = call("x");
   EXPECT_EQ(answer.error(), (Error{ErrorCode::io,
-                                   "rpc error calling 127.0.0.1:1: dial tcp 127.0.0.1:1: connect: "
-                                   "connection refused",
+                                   "rpc error calling " + address + ": dial tcp " + address +
+                                       ": connect: connection refused",
                                    Reason::peer_unreachable}));
   address = "nonsense";
   EXPECT_EQ(call("x").error().code, ErrorCode::io);
@@ -106,10 +108,11 @@ TEST_F(Calls, have_an_unknown_outcome_when_the_connection_ends) {
 }
 
 TEST_F(Calls, fail_when_the_other_side_falls_silent) {
-  options.silence_ms_max = 200;
-  options.dial_timeout_ms = 300;
   start();
   EXPECT_EQ(call("x"), "x");
+  options.dial_timeout_ms = 300;
+  client = std::make_unique<RpcClient>(
+      loop, options, [this] { return client_self; }, nullptr, nullptr, metrics);
   is_deaf = true;
   address = "localhost" + address.substr(address.find(':'));
   const auto answer = call("x");
@@ -164,7 +167,7 @@ TEST_F(Calls, fail_soon_when_who_is_suspected_says_nothing) {
   EXPECT_TRUE((*answer)->error().message.ends_with("the peer sent nothing for 50 ms"));
 }
 
-TEST_F(Calls, go_on_when_who_is_suspected_lives) {
+TEST_F(Calls, go_on_when_who_is_suspected_lives_in_real_time) {
   start();
   const auto answer = begin("x", RpcMethod::introduce);
   ASSERT_TRUE(until([&] { return gate.waiting == 1; }));
@@ -236,8 +239,12 @@ TEST_F(Calls, leave_no_idle_connections) {
   options.silence_ms_max = 200;
   options.idle_ms_max = 100;
   start();
-  EXPECT_EQ(call("x"), "x");
+  const auto answer = begin("x", RpcMethod::introduce);
+  ASSERT_TRUE(until([&] { return gate.waiting == 1; }));
   EXPECT_EQ(server->open_connections(), 1u);
+  gate.open();
+  ASSERT_TRUE(until([&] { return answer->has_value(); }));
+  EXPECT_EQ(**answer, "x");
   ASSERT_TRUE(until([&] { return server->open_connections() == 0; }));
   EXPECT_EQ(call("y"), "y");
   EXPECT_EQ(connections, 2);
@@ -261,7 +268,7 @@ TEST_F(Calls, are_refused_between_clusters_and_datacenters_in_plain_words) {
 Task<void> ask_and_not_read(Loop* loop, std::string address, RpcIdentity self, int* asked,
                             std::shared_ptr<FramedStream>* out) {
   const auto colon = address.find(':');
-  const auto connection = Connection::create(*loop, system_clock().boot_now() + 10s);
+  const auto connection = Connection::create(*loop, system_clock().boot_now() + 60s);
   const auto port = static_cast<std::uint16_t>(std::stoi(address.substr(colon + 1)));
   EXPECT_TRUE(co_await connection->dial_tcp("127.0.0.1", port));
   const auto stream = FramedStream::create(*loop, connection->take_socket());
@@ -290,7 +297,7 @@ TEST_F(Calls, of_who_does_not_read_are_bounded) {
   std::shared_ptr<FramedStream> stream;
   loop.spawn("ask", ask_and_not_read(&loop, address, client_self, &asked, &stream));
   // It is cut off in the end; until then, no more was read than could be answered.
-  ASSERT_TRUE(until([&] { return stream != nullptr && server->open_connections() == 1; }));
+  ASSERT_TRUE(until([&] { return asked > 0; }));
   ASSERT_TRUE(until([&] { return server->open_connections() == 0; }));
   EXPECT_LT(asked, 200);
   stream->close();

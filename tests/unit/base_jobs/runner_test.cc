@@ -182,7 +182,7 @@ TEST_F(Runner, a_run_may_add_jobs_and_stop_the_runner) {
   EXPECT_EQ(trace, "+a+b-b-a");
 }
 
-TEST_F(Runner, the_real_timer_is_moved_up_by_a_wake_up_and_never_fires_early) {
+TEST_F(Runner, the_system_timer_is_moved_up_by_a_wake_up_and_never_fires_early) {
   JobRunner real(loop, system_clock(), metrics);
   Job& job = real.add({.name = "real", .delay = 1h, .period = 1ms, .run = [this] {
                          runs.push_back(system_clock().boot_now());

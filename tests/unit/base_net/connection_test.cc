@@ -11,6 +11,7 @@
 #include "base/run/clock.h"
 #include "base/run/file.h"
 #include "tests/support/tls_server/tls_server.h"
+#include "tests/unit/base_net/reserved_port.h"
 #include "tests/unit/base_net/visit.h"
 
 namespace conclave {
@@ -315,11 +316,8 @@ TEST(Connection, without_tls_carries_bytes_and_ends) {
 }
 
 TEST(Connection, tells_what_it_could_not_reach) {
-  std::uint16_t port = 0;
-  {
-    const TlsServer gone({.manners = TlsManners::silent});
-    port = gone.port();
-  }
+  const ReservedPort nobody;
+  const std::uint16_t port = nobody.port();
   const std::string where = "127.0.0.1:" + std::to_string(port);
   EXPECT_EQ(outcome_of({.port = port}).error,
             "dial tcp " + where + ": connect: connection refused");
@@ -334,7 +332,7 @@ TEST(Connection, that_does_not_come_up_ends_at_the_deadline) {
 }
 
 Task<void> say_and_stop(Loop* loop, std::uint16_t port, std::string* error) {
-  const auto connection = Connection::create(*loop, system_clock().boot_now() + 10s);
+  const auto connection = Connection::create(*loop, system_clock().boot_now() + 60s);
   Result<void> done = co_await connection->dial_tcp("127.0.0.1", port);
   if (done) done = co_await connection->write("late");
   connection->close();

@@ -31,7 +31,7 @@ std::shared_ptr<TlsKeyring> keyring(Keys keys) {
 
 class Port : public testing::Test {
  protected:
-  void start(Keys keys = {}, ListenerLimits limits = {}) {
+  void start(Keys keys = {}, ListenerLimits limits = {.hello_timeout_ms = 120'000}) {
     server_keys = keyring(std::move(keys));
     listener = std::make_unique<Listener>(
         loop, limits, server_keys,
@@ -67,7 +67,7 @@ class Port : public testing::Test {
   static Task<void> dial_into(Loop* loop, DialOptions wish, std::optional<Result<Dialled>>* out) {
     *out = co_await dial(*loop, std::move(wish));
   }
-  Result<Dialled> dialled(Keys keys = {}, Nanos timeout = 10s) {
+  Result<Dialled> dialled(Keys keys = {}, Nanos timeout = 60s) {
     std::optional<Result<Dialled>> result;
     DialOptions wish{.address = "127.0.0.1:" + std::to_string(port),
                      .hello = {Purpose::rpc, "details"},
@@ -199,7 +199,7 @@ TEST_F(Port, does_not_wait_for_the_silent) {
 }
 
 TEST_F(Port, limits_connections_of_one_address) {
-  start({}, {.connections_per_address_max = 2});
+  start({}, {.connections_per_address_max = 2, .hello_timeout_ms = 120'000});
   const int first = stranger();
   const int second = stranger();
   ASSERT_TRUE(until([&] { return listener->open_connections() == 2; }));

@@ -60,7 +60,7 @@ class NodePort : public testing::Test {
   /// Returns "welcome", or the reason the connection failed.
   std::string meet(const NodeTls& called, const NodeTls& caller, Purpose purpose = Purpose::rpc) {
     Listener listener(
-        loop, {}, called,
+        loop, {.hello_timeout_ms = 120'000}, called,
         [this](std::shared_ptr<FramedStream> stream, const Hello&) {
           caller_may_serve = stream->peer_may_serve();
           loop.spawn("answer", answer(std::move(stream)));
@@ -74,7 +74,7 @@ class NodePort : public testing::Test {
     std::optional<Result<Dialled>> result;
     DialOptions dial_options{.address = "127.0.0.1:" + std::to_string(ntohs(at.sin_port)),
                              .hello = {purpose, "details"},
-                             .timeout = 10s,
+                             .timeout = 60s,
                              .tls = caller,
                              .examine = examine};
     loop.spawn("dial", dial_into(&loop, std::move(dial_options), &result));

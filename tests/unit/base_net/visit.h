@@ -26,7 +26,7 @@ struct Visit {
   std::shared_ptr<TlsContext> context{};  ///< None: in the clear.
   std::string to_send{};
   std::size_t to_receive = 0;  ///< 0: until the end.
-  Nanos patience = std::chrono::seconds(10);
+  Nanos patience = std::chrono::seconds(60);
   bool is_patient = false;
 };
 struct Outcome {

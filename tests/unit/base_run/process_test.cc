@@ -170,9 +170,9 @@ TEST(Process, leaves_its_status_however_we_were_started) {
 
 Task<void> run_mistaken(Loop* loop, Result<ProcessResult>* result) {
   co_await mistake_next(loop);
-  *result = co_await run_process(
-      *loop,
-      {.argv = {"sleep", "3"}, .capture_output = false, .timeout = std::chrono::milliseconds{100}});
+  *result = co_await run_process(*loop, {.argv = {"sleep", "60"},
+                                         .capture_output = false,
+                                         .timeout = std::chrono::milliseconds{100}});
   loop->stop();
 }
 

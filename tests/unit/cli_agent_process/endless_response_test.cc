@@ -34,6 +34,7 @@ constexpr std::size_t piece_bytes = 50'000;
 /// the kernel buffers of the agent's client.
 constexpr std::uint64_t ahead_max = 1 << 20;
 constexpr int socket_buffer_bytes = 64 << 10;
+constexpr api::RpcOptions patient_rpc{.silence_ms_max = 60'000, .dial_timeout_ms = 60'000};
 
 struct Source {
   std::atomic<std::uint64_t> bytes = 0;
@@ -153,7 +154,7 @@ struct Server {
                   return numbered_events(&source, &front, std::stoi(after));
                 }});
     rpc = std::make_unique<api::RpcServer>(
-        main, api::RpcOptions{}, [name] { return node(name, true); }, nullptr, metrics);
+        main, patient_rpc, [name] { return node(name, true); }, nullptr, metrics);
     rpc->add_lasting(api::RpcMethod::http, daemon::forwarded_handler(
                                                main, replica,
                                                [this](api::Request request, const auto& end) {
@@ -162,7 +163,7 @@ struct Server {
                                                },
                                                writes));
     listener = std::make_unique<Listener>(
-        main, ListenerLimits{}, nullptr,
+        main, ListenerLimits{.hello_timeout_ms = 120'000}, nullptr,
         [this](std::shared_ptr<FramedStream> stream, const Hello& hello) {
           rpc->accept(std::move(stream), hello);
         },
@@ -187,9 +188,9 @@ struct Server {
   Loop front{"front"};
   Metrics metrics;
   FixedReplica replica;
-  api::RpcClient calls{main,    api::RpcOptions{}, [] { return node("follower", true); },
-                       nullptr, nullptr,           metrics};
-  daemon::LeaderForwarder forwarder{front, main, replica, calls, 5s};
+  api::RpcClient calls{main,    patient_rpc, [] { return node("follower", true); },
+                       nullptr, nullptr,     metrics};
+  daemon::LeaderForwarder forwarder{front, main, replica, calls, 60s};
   api::Router router{api::RouterOptions{}};
   InProcessUpstream upstream{front, router};
   std::unique_ptr<api::RpcServer> rpc;
@@ -233,15 +234,16 @@ struct Agent {
   Metrics metrics;
   NoLeases leases;
   agent::ServerList servers{""};
-  api::RpcClient rpc{main,    api::RpcOptions{}, [] { return node("agent", false); },
-                     nullptr, nullptr,           metrics};
+  api::RpcClient rpc{main,    patient_rpc, [] { return node("agent", false); },
+                     nullptr, nullptr,     metrics};
   JobRunner jobs{main, system_clock(), metrics};
-  agent::Link link{jobs, rpc, leases, servers, {.node = "agent"}, Rng(1)};
+  agent::Link link{jobs,  rpc, leases, servers, {.node = "agent", .hold = 60s, .patience = 60s},
+                   Rng(1)};
   agent::SharedQueries queries{main, link, metrics};
   agent::ReadCache views{main, system_clock(), link, {}, metrics};
   agent::ForwardContext context{link, queries, views, 512 << 10, 512 << 10};
   api::Router router{api::RouterOptions{}};
-  api::HttpServer http{main, {}, router, metrics};
+  api::HttpServer http{main, api::patient_limits(), router, metrics};
   std::uint16_t port = 0;
   std::thread thread;
 };

@@ -11,6 +11,7 @@
 #include <chrono>
 #include <cstdlib>
 #include <string>
+#include "tests/unit/base_run/set_clock.h"
 
 namespace conclave::cli {
 namespace {
@@ -65,14 +66,16 @@ TEST(Watchdog, is_fed_while_all_loops_turn_and_not_when_one_hangs) {
   Loop main("main");
   Loop other("other");
   Metrics metrics;
-  JobRunner jobs(main, system_clock(), metrics);
+  SetClock clock;
+  JobRunner jobs(main, clock, metrics, JobRunner::Timing::manual);
   jobs.add(watchdog_job({&main, &other}, 40ms));
   jobs.start();
   const auto turn = [&](bool other_too) {
     for (int round = 0; round < 10; ++round) {
       main.run_ready();
       if (other_too) other.run_ready();
-      main.context().run_one_for(20ms);
+      clock.now += 10ms;
+      jobs.run_due();
     }
   };
   turn(false);

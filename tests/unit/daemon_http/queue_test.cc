@@ -165,7 +165,7 @@ TEST_F(QueueTest, locks_are_listed) {
 TEST_F(QueueTest, waiting_worker_gets_the_task_of_a_take_whose_outcome_was_lost) {
   replica_.apply_now(SetFeatureLevel{release_0_3_level});
   const auto parked =
-      respond(api::Method::put, "/v1/queue/q/take?wait=20s", "", {{"X-Conclave-Request-Id", "one"}})
+      respond(api::Method::put, "/v1/queue/q/take?wait=60s", "", {{"X-Conclave-Request-Id", "one"}})
           .parked;
   ASSERT_NE(parked, nullptr);
   put("/v1/queue/q", "precious");

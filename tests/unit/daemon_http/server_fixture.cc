@@ -12,6 +12,7 @@
 #include "daemon/http/routes.h"
 #include "daemon/request/large_reads.h"
 #include "daemon/request/watch/hub.h"
+#include "tests/unit/base_run/run_timers.h"
 
 namespace conclave::daemon {
 
@@ -190,20 +191,31 @@ LeaderInfo FakeReplica::leader() const {
 }
 
 struct ServerTest::Parts {
+  /// Once a test uses streams, only settle_streams() moves the boot time. Otherwise a slow machine
+  /// would see periodic bookmarks.
+  struct StreamClock final : Clock {
+    Nanos boot_now() const override { return held_at.value_or(system_clock().boot_now()); }
+    Nanos wall_now() const override { return system_clock().wall_now(); }
+    std::optional<Nanos> held_at;
+  };
+
   explicit Parts(ServerTest& test)
       : reader(test.rows_, test.most_read_),
-        large_reads({.spool = {.directory = testing::TempDir(), .free_bytes_min = 0}}, metrics,
-                    [this](std::function<void()> step) { loop.post(std::move(step)); }),
+        large_reads({.spool = {.directory = testing::TempDir(), .free_bytes_min = 0},
+                     .time_max = std::chrono::hours(1),
+                     .short_time_max = std::chrono::hours(1)},
+                    metrics, [this](std::function<void()> step) { loop.post(std::move(step)); }),
         hub(loop, reader, large_reads, metrics),
         forwarder(loop, loop, test.replica_, rpc, Nanos{0}),
-        context{{loop, test.replica_, reader, hub, system_clock(), metrics, test.settings_, Rng(1),
-                 renewals},
-                cluster,
-                forwarder},
+        context{
+            {loop, test.replica_, reader, hub, clock, metrics, test.settings_, Rng(1), renewals},
+            cluster,
+            forwarder},
         router(api::RouterOptions{}) {
     add_server_routes(router, context);
   }
 
+  StreamClock clock;
   Loop loop{"test"};
   Metrics metrics;
   MemoryReader reader;
@@ -292,9 +304,10 @@ std::shared_ptr<ServerTest::Waiting> ServerTest::wait_for(std::string_view targe
 void ServerTest::settle() { parts_->loop.run_ready(); }
 
 void ServerTest::settle_streams() {
-  const Nanos told = system_clock().boot_now() + std::chrono::milliseconds(5);
-  while (system_clock().boot_now() < told) settle();
-  settle();
+  constexpr Nanos step = std::chrono::milliseconds(5);
+  parts_->clock.held_at = parts_->clock.boot_now();
+  run_timers(parts_->loop, step);
+  *parts_->clock.held_at += step;
 }
 
 std::string ServerTest::refusal(const Answer& answer) const {

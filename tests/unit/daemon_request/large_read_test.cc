@@ -122,10 +122,11 @@ class LargeReading : public testing::Test {
   MemoryRows rows;
   CopyingReader reader{rows};
   std::deque<std::function<void()>> steps;
-  LargeReads large{
-      {.spool = {.directory = testing::TempDir(), .free_bytes_min = 0}, .short_time_max = 1h},
-      metrics,
-      [this](std::function<void()> step) { steps.push_back(std::move(step)); }};
+  LargeReads large{{.spool = {.directory = testing::TempDir(), .free_bytes_min = 0},
+                    .time_max = 1h,
+                    .short_time_max = 1h},
+                   metrics,
+                   [this](std::function<void()> step) { steps.push_back(std::move(step)); }};
   std::unique_ptr<WatchHub> hub = std::make_unique<WatchHub>(loop, reader, large, metrics);
   std::map<std::string, std::string> answers;
   std::map<std::string, ListBody> bodies;

@@ -129,7 +129,9 @@ class Watching : public testing::Test {
   MemoryReader reader{rows};
   /// Pending LargeReads steps, which the test runs explicitly.
   std::deque<std::function<void()>> steps;
-  LargeReads large{{.spool = {.directory = testing::TempDir(), .free_bytes_min = 0}},
+  LargeReads large{{.spool = {.directory = testing::TempDir(), .free_bytes_min = 0},
+                    .time_max = 1h,
+                    .short_time_max = 1h},
                    metrics,
                    [this](std::function<void()> step) { steps.push_back(std::move(step)); }};
   std::unique_ptr<WatchHub> hub = std::make_unique<WatchHub>(loop, reader, large, metrics);

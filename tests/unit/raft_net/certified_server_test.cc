@@ -63,7 +63,7 @@ TEST(CertifiedServer, acts_only_for_itself) {
   const CertFiles of_b(ca, "b");
   PeerLinks links(loop, server("a"), {}, of_a.tls(), [](const Message&) {}, metrics);
   Listener listener(
-      loop, {}, of_a.tls(),
+      loop, {.hello_timeout_ms = 120'000}, of_a.tls(),
       [&](std::shared_ptr<FramedStream> stream, const Hello& hello) {
         links.accept(std::move(stream), hello);
       },
@@ -80,7 +80,7 @@ TEST(CertifiedServer, acts_only_for_itself) {
     loop.spawn("dial", dial_into(&loop,
                                  {.address = "127.0.0.1:" + std::to_string(ntohs(at.sin_port)),
                                   .hello = {Purpose::raft, encode_peer_hello(hello)},
-                                  .timeout = 10s,
+                                  .timeout = 60s,
                                   .tls = of_b.tls()},
                                  &met));
     const Nanos deadline = system_clock().boot_now() + 60s;

@@ -11,6 +11,7 @@
 #include "base/run/clock.h"
 #include "raft/net/message_codec.h"
 #include "raft/net/peer_links.h"
+#include "tests/unit/base_net/reserved_port.h"
 
 namespace conclave::raft {
 namespace {
@@ -35,9 +36,10 @@ bool run_until(Loop& loop, const std::function<bool()>& done) {
   return true;
 }
 
-PeerLinkOptions quick() {
+PeerLinkOptions quick(std::uint32_t silence_ms_max = 60'000) {
   PeerLinkOptions options;
-  options.silence_ms_max = 1'000;
+  options.silence_ms_max = silence_ms_max;
+  options.dial_timeout_ms = 60'000;
   options.backoff_ms_min = 5;
   options.backoff_ms_max = 100;
   return options;
@@ -52,7 +54,8 @@ Metrics& new_registry() {
 /// One process of a server: its port and its links.
 struct Server {
   Server(Loop& loop, const std::string& id, std::function<void(PeerIdentity&)> change = {},
-         std::uint16_t at_port = 0, std::shared_ptr<TlsKeyring> keyring = nullptr) {
+         std::uint16_t at_port = 0, std::shared_ptr<TlsKeyring> keyring = nullptr,
+         PeerLinkOptions options = quick()) {
     const auto descriptor = listen_on("127.0.0.1", at_port, "ports.server");
     EXPECT_TRUE(descriptor) << descriptor.error().message;
     port = port_of(*descriptor);
@@ -64,14 +67,14 @@ struct Server {
     self.address = address();
     if (change) change(self);
     links = std::make_unique<PeerLinks>(
-        loop, self, quick(), keyring,
+        loop, self, options, keyring,
         [this](Message message) {
           received.push_back(std::move(message));
           if (on_message) on_message();
         },
         metrics);
     listener = std::make_unique<Listener>(
-        loop, ListenerLimits{}, keyring,
+        loop, ListenerLimits{.hello_timeout_ms = 120'000}, keyring,
         [this](std::shared_ptr<FramedStream> stream, const Hello& hello) {
           ++hellos;
           links->accept(std::move(stream), hello);
@@ -108,8 +111,9 @@ class Links : public testing::Test {
     a.links->set_peers({a.as_peer(), b.as_peer()});
     b.links->set_peers({a.as_peer(), b.as_peer()});
   }
-  /// Where a server was a moment ago.
-  std::string old_address() { return Server(loop, "gone").address(); }
+  /// Where no server is any more.
+  std::string old_address() const { return reserved.host_port(); }
+  const ReservedPort reserved;
   Loop loop{"links"};
 };
 
@@ -178,7 +182,7 @@ TEST_F(Links, give_snapshots_a_connection_of_their_own) {
 
 TEST_F(Links, reach_a_server_again_that_was_started_again) {
   Server a(loop, "a");
-  auto b = std::make_unique<Server>(loop, "b");
+  auto b = std::make_unique<Server>(loop, "b", nullptr, reserved.port());
   introduce(a, *b);
   ASSERT_TRUE(until([&] { return a.links->is_connected({"b"}); }));
   const std::uint16_t port = b->port;
@@ -343,7 +347,7 @@ class Mute {
  public:
   explicit Mute(Loop& loop)
       : listener_(
-            loop, ListenerLimits{}, nullptr,
+            loop, ListenerLimits{.hello_timeout_ms = 120'000}, nullptr,
             [this, &loop](std::shared_ptr<FramedStream> stream, const Hello&) {
               held.push_back(stream);
               loop.spawn("welcome", welcome(stream));
@@ -369,7 +373,7 @@ class Mute {
 };
 
 TEST_F(Links, give_up_a_connection_on_which_nothing_drains) {
-  Server a(loop, "a");
+  Server a(loop, "a", {}, 0, nullptr, quick(1'000));
   Mute mute(loop);
   a.links->set_peers({{{"m"}, mute.address}});
   ASSERT_TRUE(until([&] { return a.links->is_connected({"m"}); }));
