@@ -6,12 +6,15 @@
         cluster.wait_for_leader()
 """
 
+import os
 import time
 
 from server_process import ServerProcess, free_port
 
 # About ten times the usual duration.
 CHANGE_DEADLINE_S = 60
+# The first tier has long election timeouts, so that a slow machine does not change the leader.
+RAFT_MULTIPLIER = 5 if os.environ.get("CONCLAVE_TEST_TIER") == "1" else 1
 # With this configuration, a follower that misses a few megabytes needs a snapshot.
 SHORT_LOG = {"storage": {"log_segment_bytes": 1 << 20, "log_retention_bytes": 1 << 20,
                          "checkpoint_interval": "1s"}}
@@ -43,7 +46,7 @@ class Member(ServerProcess):
     def command(self):
         self.config = {
             "ports": self.ports,
-            "performance": {"raft_multiplier": 1},
+            "performance": {"raft_multiplier": RAFT_MULTIPLIER},
             "limits": {"http_max_conns_per_client": 1000},
             "retry_interval": "500ms",
             **self.cluster.config,

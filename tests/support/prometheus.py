@@ -20,7 +20,7 @@ DEADLINE_S = 120
 
 def require():
     if not PROGRAM:
-        print("skipped: prometheus is not installed (scripts/deps test)")
+        print("skipped: prometheus is not installed (scripts/deps ci)")
         sys.exit(77)
 
 

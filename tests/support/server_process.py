@@ -10,7 +10,6 @@ import pathlib
 import random
 import re
 import shutil
-import signal
 import socket
 import subprocess
 import sys
@@ -20,12 +19,10 @@ import urllib.error
 import urllib.request
 import zlib
 
+from node_process import STOP_DEADLINE_S, NodeProcess
+
 # Deadlines are about ten times the usual duration: a busy machine is not a failure.
 START_DEADLINE_S = 60
-STOP_DEADLINE_S = 40
-
-SANITIZER_WORDS = ("ERROR: AddressSanitizer", "runtime error:", "WARNING: ThreadSanitizer",
-                   "conclave: assertion failed:")
 
 
 def front_threads():
@@ -162,11 +159,10 @@ class ServerProcess:
         """The flags for the ports of other nodes and DNS."""
         return peer_flags(self.peer_ports)
 
-    def start(self, wait=True):
-        with open(self.log_path, "ab") as log:
-            self.process = subprocess.Popen(
-                self.command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log
-            )
+    def start(self, wait=True, **streams):
+        if self.process is not None:
+            self.process.check()
+        self.process = NodeProcess(self.command(), self.log_path, **streams)
         if wait:
             self.wait_for_leader()
         return self
@@ -176,7 +172,7 @@ class ServerProcess:
         deadline = time.monotonic() + START_DEADLINE_S
         while time.monotonic() < deadline:
             if self.process.poll() is not None:
-                raise RuntimeError(f"server ended with {self.process.returncode}:\n{self.log()}")
+                raise RuntimeError(f"server ended with {self.wait()}:\n{self.log()}")
             try:
                 answer = self.get(f"/v1/health/node/{self.node}")
                 checks = answer.json() if answer.status == 200 else []
@@ -235,32 +231,19 @@ class ServerProcess:
 
     def wait(self):
         """Waits for the process to end; returns the exit code."""
-        return self.process.wait(timeout=STOP_DEADLINE_S)
+        return self.process.exit_code()
 
     def kill(self):
         """kill -9."""
-        self.process.kill()
-        self.process.wait()
+        self.process.crash()
 
     def stop(self):
         """Stops it as an operator would; returns the exit code."""
-        if self.process is None or self.process.poll() is not None:
-            return self.process.returncode if self.process else None
-        self.signal(signal.SIGTERM)
-        try:
-            return self.wait()
-        except subprocess.TimeoutExpired:
-            self.kill()
-            raise RuntimeError(f"did not end {STOP_DEADLINE_S} s after SIGTERM:\n{self.log()}")
+        return self.process.stop() if self.process else None
 
     def close(self):
-        """Stops the process and removes its files. A sanitizer report is a failure."""
+        """Stops the process and removes its files."""
         try:
             self.stop()
-            report = self.log()
-            if any(words in report for words in SANITIZER_WORDS):
-                raise AssertionError(f"sanitizer report:\n{report[-8000:]}")
         finally:
-            if self.process is not None and self.process.poll() is None:
-                self.kill()
             shutil.rmtree(self._scratch, ignore_errors=True)

@@ -22,7 +22,7 @@ from server_process import ServerProcess, free_port
 
 HAPROXY = shutil.which("haproxy") or shutil.which("haproxy", path="/usr/sbin")
 if not HAPROXY:
-    print("skipped: haproxy is not installed (scripts/deps test)")
+    print("skipped: haproxy is not installed (scripts/deps ci)")
     sys.exit(77)
 
 # HAProxy asks every 200 ms; a busy machine takes longer to react.

@@ -14,7 +14,7 @@ from server_process import free_port
 try:
     from patroni.dcs import get_dcs
 except ImportError:
-    print("skipped: patroni is not installed (scripts/deps test)")
+    print("skipped: patroni is not installed (scripts/deps ci)")
     sys.exit(77)
 
 # The rules that docs/security.md recommends for Patroni.

@@ -118,6 +118,6 @@ class PostgresGuardTest(unittest.TestCase):
 if __name__ == "__main__":
     PROGRAMS = find_programs()
     if PROGRAMS is None or shutil.which("psql") is None:
-        print("skipped: PostgreSQL is not installed (scripts/deps test)")
+        print("skipped: PostgreSQL is not installed (scripts/deps ci)")
         sys.exit(77)
     unittest.main()

@@ -2,7 +2,7 @@
 """Runs `consul acl`, `login`, `logout` and other commands affected by access control, and compares
 their output and exit code with those of Consul 1.12.5.
 
-    CONCLAVE_BINARY=build/dev/conclave tests/compat/oracle/command_lines.py [--verbose]
+    CONCLAVE_BINARY=build/trial/conclave tests/compat/oracle/command_lines.py [--verbose]
 
 Prints one line per difference:  command | what | theirs | ours
 Accepted differences are listed in accepted-command-lines.yaml next to this file.
@@ -19,7 +19,6 @@ import os
 import pathlib
 import re
 import shlex
-import signal
 import subprocess
 import sys
 import tempfile
@@ -31,6 +30,7 @@ sys.path.append(str(HERE.parents[1] / "support"))
 from comparison import Accepted, show
 from exchange import exchange
 from server import TIME, UUID
+from node_process import NodeProcess
 from server_process import free_port
 
 VALUES = (
@@ -75,11 +75,8 @@ class Session:
             "acl": {"enabled": True, "default_policy": "deny"},
         }
         (self.folder / "agent.json").write_text(json.dumps(settings), encoding="utf-8")
-        with open(self.folder / "agent.log", "wb") as log:
-            self.process = subprocess.Popen(
-                [binary, "agent", "-dev", "-config-file", "agent.json"],
-                cwd=folder, stdout=log, stderr=log, stdin=subprocess.DEVNULL,
-            )
+        self.process = NodeProcess([binary, "agent", "-dev", "-config-file", "agent.json"],
+                                   self.folder / "agent.log", cwd=folder)
 
     def __enter__(self):
         end = time.monotonic() + 40
@@ -92,12 +89,7 @@ class Session:
         raise SystemExit("no leader:\n" + (self.folder / "agent.log").read_text("utf-8"))
 
     def __exit__(self, *_):
-        self.process.send_signal(signal.SIGTERM)
-        try:
-            self.process.wait(15)
-        except subprocess.TimeoutExpired:
-            self.process.kill()
-            self.process.wait()
+        self.process.stop()
 
     def fill(self, text):
         return re.sub(r"<(\w+)>", lambda found: self.values.get(found[1], found[0]), text)

@@ -54,9 +54,6 @@ from server import Server
 from stand_ins import start_stand_ins
 from steps import SCENARIOS
 
-# Maximum runs of a scenario that shows differences.
-ATTEMPTS = 3
-
 
 def arguments():
     parser = argparse.ArgumentParser(
@@ -77,6 +74,7 @@ def arguments():
         help="only scenarios that switch it on, or the others",
     )
     parser.add_argument("--jobs", type=int, default=8, help="so many servers at the same time")
+    parser.add_argument("--attempts", type=int, default=3, help="runs of a scenario that differs")
     parser.add_argument("--verbose", action="store_true", help="every request with both answers")
     parser.add_argument(
         "--all", action="store_true", help="accepted differences too, with their reasons"
@@ -170,7 +168,7 @@ class Report:
 def compare(scene, worker, recording, accepted, options):
     """Returns the report of the best attempt, and Consul's responses in that attempt."""
     best = None
-    for _ in range(ATTEMPTS):
+    for _ in range(options.attempts):
         answers = worker.ask(scene)
         theirs = answers.get("theirs")
         if theirs is None:

@@ -5,12 +5,11 @@ import hashlib
 import json
 import os
 import re
-import signal
-import subprocess
 import time
 import urllib.parse
 
 from exchange import exchange
+from node_process import NodeProcess
 from server_process import free_port
 
 # Numbers that differ between runs: only their presence and type are compared.
@@ -51,13 +50,8 @@ class Server:
         path = os.path.join(folder, f"{ports['http']}.json")
         with open(path, "w", encoding="utf-8") as file:
             json.dump(self.fill(settings), file)
-        with open(path.replace(".json", ".log"), "wb") as log:
-            self.process = subprocess.Popen(
-                [binary, "agent", "-dev", "-config-file", path],
-                stdout=log,
-                stderr=log,
-                stdin=subprocess.DEVNULL,
-            )
+        self.process = NodeProcess([binary, "agent", "-dev", "-config-file", path],
+                                   path.replace(".json", ".log"))
         try:
             self.settle()
         except BaseException:
@@ -65,12 +59,7 @@ class Server:
             raise
 
     def stop(self):
-        self.process.send_signal(signal.SIGTERM)
-        try:
-            self.process.wait(15)
-        except subprocess.TimeoutExpired:
-            self.process.kill()
-            self.process.wait()
+        self.process.stop()
 
     def ask(self, method, path, body=None, **options):
         options.setdefault("headers", self.manager)

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Compares TLS settings and `tls` commands with a recording of Consul 1.12.5.
 
-    CONCLAVE_BINARY=build/dev/conclave tests/compat/oracle/tls_test.py [--verbose]
+    CONCLAVE_BINARY=build/trial/conclave tests/compat/oracle/tls_test.py [--verbose]
 
 Each line of consul-1.12.5-tls.jsonl.xz is either a command line and the files it created, or
 settings and the results of `validate` and of starting an agent. Prints differences that are not in
@@ -15,13 +15,13 @@ import os
 import pathlib
 import re
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
 import time
 from datetime import datetime
 
+from node_process import NodeProcess
 from server_process import free_port
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -138,21 +138,16 @@ class Ours:
         ports |= {name: value if value <= 0 else ports["http"] if value == 28301 else free_port()
                   for name, value in wanted.items()}
         path.write_text(json.dumps({**BASE, **added, "ports": ports}), encoding="utf-8")
-        log = self.folder / "log"
-        with open(log, "w", encoding="utf-8") as out:
-            process = subprocess.Popen(
-                [self.program, "agent", "-dev", "-config-file", path.name], cwd=self.folder,
-                stdout=out, stderr=out, stdin=subprocess.DEVNULL)
+        process = NodeProcess([self.program, "agent", "-dev", "-config-file", path.name],
+                              self.folder / "log", cwd=self.folder)
         deadline = time.monotonic() + START_DEADLINE_S
         while process.poll() is None and time.monotonic() < deadline:
-            if "Starting server: " in log.read_text(encoding="utf-8"):
+            if "Starting server: " in process.output():
                 break
             time.sleep(0.02)
-        ended = process.poll()
-        if ended is None:
-            process.send_signal(signal.SIGTERM)
-            process.wait(START_DEADLINE_S)
-        text = log.read_text(encoding="utf-8")
+        ended = None if process.poll() is None else process.exit_code()
+        process.stop()
+        text = process.output()
         if ended is None:
             begun = re.findall(r"Starting server: address=\S+ network=tcp protocol=(\w+)", text)
             return "runs: " + ", ".join(sorted(begun))

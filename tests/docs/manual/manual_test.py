@@ -2,7 +2,7 @@
 """docs/api agrees with the program: examples produce the printed output, every route is described,
 and every route, parameter, header and error text in the pages exists.
 
-    CONCLAVE_BINARY=build/dev/conclave tests/docs/manual/manual_test.py --rewrite [kv.md ...]
+    CONCLAVE_BINARY=build/trial/conclave tests/docs/manual/manual_test.py --rewrite [kv.md ...]
 
 updates the outputs that differ. Review them with `git diff`.
 """

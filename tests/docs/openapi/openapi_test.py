@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """docs/openapi.json agrees with the program's routes and field tables.
 
-    CONCLAVE_BINARY=... OPENAPI_SCHEMAS=build/dev/tests/docs/openapi/openapi_schemas \\
+    CONCLAVE_BINARY=... OPENAPI_SCHEMAS=build/trial/tests/docs/openapi/openapi_schemas \\
         tests/docs/openapi/openapi_test.py --rewrite
 
 writes it. The routes are those that OPTIONS allows, the fields those of api/model.

@@ -13,7 +13,8 @@ import unittest
 
 from cluster import eventually
 from destinations import Directory, use_test_credentials
-from server_process import SANITIZER_WORDS, ServerProcess
+from node_process import SANITIZER_WORDS
+from server_process import ServerProcess
 
 BACKUP = "/v1/operator/backup"
 DEADLINE_S = 180

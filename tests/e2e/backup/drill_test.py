@@ -215,6 +215,6 @@ class Drill(unittest.TestCase):
 
 if __name__ == "__main__":
     if not seaweed.PROGRAM.exists():
-        print("skipped: SeaweedFS is not installed (scripts/deps test)")
+        print("skipped: SeaweedFS is not installed (scripts/deps ci)")
         sys.exit(77)
     unittest.main()

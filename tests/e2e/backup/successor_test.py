@@ -100,7 +100,7 @@ class Succession(unittest.TestCase):
                             "-from", self.storage.destination)
         self.assertNotEqual(failed.returncode, 0)
         server.start(wait=False)
-        self.assertNotEqual(server.process.wait(DEADLINE_S), 0)
+        self.assertNotEqual(server.wait(), 0)
         self.assertIn("has not finished", server.log())
         self.assertNotIn("missing", self.rebuild(server, "-successor"))
         self.start(successor)

@@ -396,7 +396,7 @@ class ReplacedServers(unittest.TestCase):
         cluster.wait_for_voters(old.node, new.node)
         left = old.run("leave")
         self.assertEqual(left.returncode, 0, left.stderr)
-        old.process.wait(60)
+        old.wait()
         agent.process.send_signal(signal.SIGCONT)
         eventually(lambda: agent.server() == new.rpc_address, "it has lost the cluster", cluster)
         cluster.write("a", "b", agent)

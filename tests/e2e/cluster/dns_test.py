@@ -17,7 +17,7 @@ from dns_tools import OtherServer, dig, drill, missing_tools
 from server_process import ServerProcess, wait_until
 
 if missing_tools("dig", "drill"):
-    sys.exit(f"missing: {missing_tools('dig', 'drill')} (scripts/deps test)")
+    sys.exit(f"missing: {missing_tools('dig', 'drill')} (scripts/deps ci)")
 
 
 def dns_port(server):

@@ -10,7 +10,6 @@ import re
 import shutil
 import socket
 import stat
-import subprocess
 import tempfile
 import time
 import unittest
@@ -139,8 +138,7 @@ class Words(unittest.TestCase):
         self.addCleanup(server.close)
         screen, terminal = os.openpty()
         with open(screen, encoding="utf-8") as lines:
-            server.process = subprocess.Popen(server.command(), stdout=terminal,
-                                              stderr=subprocess.DEVNULL)
+            server.start(wait=False, stdout=terminal)
             os.close(terminal)
             greeting = list(itertools.islice((line for line in lines if "==>" in line), 2))
             server.kill()

@@ -276,6 +276,7 @@ class Identities(SecuredRecovery):
         state.write_text(state.read_text().replace('"closed"', '"sealed"'))
         self.agent.start(wait=False)
         self.soon(lambda: "written by a newer version" in self.agent.log(), "it is not refused")
+        self.assertEqual(self.agent.wait(), 1)
 
     def test_the_cluster_can_be_opened_after_its_server_restarted(self):
         self.secure()

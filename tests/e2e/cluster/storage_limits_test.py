@@ -32,7 +32,7 @@ class StorageLimits(unittest.TestCase):
                     return
             except OSError:
                 time.sleep(0.05)
-        self.assertEqual(server.process.returncode, 1, server.log()[-2000:])
+        self.assertEqual(server.wait(), 1, server.log()[-2000:])
         self.assertIn("No space left on device", server.log())
 
     def recovers_after_deleting(self, server):

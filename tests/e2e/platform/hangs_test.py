@@ -63,6 +63,7 @@ class Hangs(PlatformTest):
         server.config = {"performance": {"leave_drain_time": "0s"}}
         self.assert_writes(server.start())
         server.hang()
+        server.process.may_hang = True
         self.assertEqual(server.stop(), 1)
         self.assertIn(f"{TOO_LONG}: exiting now, still waiting for the ", server.log())
         server.recover()
@@ -138,7 +139,7 @@ class Hangs(PlatformTest):
                 os.write(writer, b"x" * 4096)
         os.set_blocking(writer, True)
         server.config = {"log_file": str(server.log_path)}
-        server.process = subprocess.Popen(server.command(), stdout=writer, stderr=writer)
+        server.start(wait=False, stdout=writer, stderr=writer)
         server.wait_for_leader()
         self.assert_carries_on(server)
 

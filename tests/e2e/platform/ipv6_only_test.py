@@ -13,7 +13,8 @@ import urllib.request
 from cluster import eventually
 from dns_tools import dig
 from hosts import BRIDGE, enter_own_network, ip
-from server_process import SANITIZER_WORDS, binary
+from node_process import NodeProcess
+from server_process import binary
 from zookeeper_client import ZooKeeper
 
 SERVERS = (1, 2, 3)
@@ -44,13 +45,11 @@ class Ipv6Only(unittest.TestCase):
         # A deprecated address, which sorts first and must not be advertised.
         ip("-n", host, "addr", "add", f"fd00::{number}/64", "dev", "eth0", "nodad",
            "preferred_lft", "0")
-        with open(self.scratch / f"{host}.log", "ab") as log:
-            process = subprocess.Popen(
-                ["ip", "netns", "exec", host, binary(), "agent", "-node", host, "-data-dir",
-                 self.scratch / host, "-retry-interval", "1s", *flags],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self.environment)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
+        process = NodeProcess(
+            ["ip", "netns", "exec", host, binary(), "agent", "-node", host, "-data-dir",
+             self.scratch / host, "-retry-interval", "1s", *flags],
+            self.scratch / f"{host}.log", env=self.environment)
+        self.addCleanup(process.crash)
 
     def logs(self):
         return "\n".join(path.read_text() for path in sorted(self.scratch.glob("*.log")))
@@ -127,8 +126,6 @@ class Ipv6Only(unittest.TestCase):
         token = max(self.command(1, "cluster", "join-token").split(), key=len)
         self.start(5, "-join-token", token)
         self.wait_for_members(5)
-        for words in SANITIZER_WORDS:
-            self.assertNotIn(words, self.logs())
 
 
 if __name__ == "__main__":

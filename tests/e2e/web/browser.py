@@ -11,7 +11,7 @@ def obstacle():
     """Returns the reason why this machine cannot run browser tests, or None."""
     for program, package in (("node", "nodejs"), ("npm", "npm"), ("chromium", "chromium")):
         if shutil.which(program) is None:
-            return f"{program} is not installed (scripts/deps test installs {package})"
+            return f"{program} is not installed (scripts/deps ci installs {package})"
     installed = subprocess.run(["node", HERE.parents[2] / "web" / "install.js"], check=False)
     return "npm could not install the packages in web/" if installed.returncode else None
 

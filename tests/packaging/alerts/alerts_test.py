@@ -85,7 +85,7 @@ def day(changes, *firing):
 def promtool(tests):
     """Runs promtool and returns its complaints."""
     if shutil.which("promtool") is None:
-        raise unittest.SkipTest("promtool is missing (scripts/deps test installs prometheus)")
+        raise unittest.SkipTest("promtool is missing (scripts/deps ci installs prometheus)")
     with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
         yaml.safe_dump({"rule_files": [str(RULES)], "tests": tests}, file)
         file.flush()

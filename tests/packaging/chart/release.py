@@ -19,7 +19,8 @@ import urllib.error
 import urllib.request
 
 import yaml
-from server_process import SANITIZER_WORDS, START_DEADLINE_S, STOP_DEADLINE_S, binary, wait_until
+from node_process import NodeProcess
+from server_process import START_DEADLINE_S, binary, wait_until
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 CHART = ROOT / "packaging" / "helm"
@@ -30,7 +31,7 @@ HOOK_DEADLINE_S = 150
 def render(values=None, chart=CHART, flags=()):
     """The objects by "Kind/name". Raises ValueError with Helm's message."""
     if HELM is None:
-        raise unittest.SkipTest("helm is missing (scripts/deps test installs it with micromamba)")
+        raise unittest.SkipTest("helm is missing (scripts/deps ci installs it with micromamba)")
     ran = subprocess.run([HELM, "template", "conclave", chart, "--namespace=trial", "--values=-",
                           *flags],
                          input=json.dumps(values or {}), capture_output=True, text=True,
@@ -90,12 +91,11 @@ class Pod:
 
     def start(self):
         """Adds the flags that the image's entry point does."""
-        with open(self.folder / "log", "a") as log:
-            self.process = subprocess.Popen(
-                [binary(), *map(self.expand, self.container["args"]), f"-bind={self.address}",
-                 f"-client={self.address}", f"-config-dir={self.folder}/consul/config",
-                 f"-data-dir={self.env['CONSUL_DATA_DIR']}",
-                 f"-http-socket={self.folder}/tmp/http.sock"], env=self.env, stdout=log, stderr=log)
+        self.process = NodeProcess(
+            [binary(), *map(self.expand, self.container["args"]), f"-bind={self.address}",
+             f"-client={self.address}", f"-config-dir={self.folder}/consul/config",
+             f"-data-dir={self.env['CONSUL_DATA_DIR']}",
+             f"-http-socket={self.folder}/tmp/http.sock"], self.folder / "log", env=self.env)
         return self
 
     def run(self, command):
@@ -107,8 +107,7 @@ class Pod:
     def delete(self):
         """Returns the output of the preStop hook if that has failed."""
         hook = self.run(self.container["lifecycle"]["preStop"]["exec"]["command"])
-        self.process.terminate()
-        self.process.wait(STOP_DEADLINE_S)
+        self.process.stop()
         return hook.stdout if hook.returncode else ""
 
     def ask(self, path, token=None, method="GET"):
@@ -145,8 +144,7 @@ class Release(contextlib.AbstractContextManager):
 
     def __exit__(self, error, *_):
         for pod in self.pods.values():
-            pod.process.kill()
-            pod.process.wait()
+            pod.process.crash()
         self.api.shutdown()
         self.api.server_close()
         logs = {path.parent.name: path.read_text() for path in self.folder.glob("*/log")}
@@ -154,7 +152,6 @@ class Release(contextlib.AbstractContextManager):
         for name, log in logs.items():
             if error:
                 print(name, *log.splitlines()[-12:], sep="\n  ")
-            assert not any(word in log for word in SANITIZER_WORDS), log
 
     def serve_api(self):
         release = self

@@ -82,7 +82,7 @@ class Completions(unittest.TestCase):
 
     def shell(self, program, *arguments):
         if shutil.which(program) is None:
-            self.skipTest(f"{program} is not installed (scripts/deps test installs it)")
+            self.skipTest(f"{program} is not installed (scripts/deps ci installs it)")
         ran = subprocess.run(
             [program, *arguments], capture_output=True, text=True, check=False, cwd=self.folder,
             env={"PATH": f"{self.folder}:{os.environ['PATH']}", "HOME": str(self.folder)})

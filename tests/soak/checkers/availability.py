@@ -5,7 +5,7 @@ import time
 
 from checkers.checker import Checker
 from clients.keyspaces import KEYSPACES
-from server_process import SANITIZER_WORDS
+from node_process import SANITIZER_WORDS
 
 EVERY_SERVER_S = 15  # Each of the healthy servers must complete a write this often.
 

@@ -7,10 +7,11 @@ import shutil
 import struct
 import subprocess
 import time
-from signal import SIGCONT, SIGINT, SIGKILL, SIGSTOP, SIGTERM
+from signal import SIGCONT, SIGKILL, SIGSTOP, SIGTERM
 
 from clients.asking import ask
 from hosts import BRIDGE, ip
+from node_process import HUNG_SHUTDOWN, STOP_SIGNALS
 from testbed.disk import Disk
 
 CLIENT_IP = "10.77.0.254"  # The bridge's address, from which all clients connect.
@@ -128,19 +129,25 @@ class Host(Endpoint):
         self.note_change()
 
     def stop(self, number=SIGTERM):
-        """Ends the process. Returns its exit code, or None if it ignored the signal."""
+        """Ends the process. Returns its exit code, or None if it ignored the signal. A shutdown
+        may hang only while an event harms the host."""
         has_crashed, self.should_run = self.has_crashed(), False
+        hangs_before = self.log().count(HUNG_SHUTDOWN)
         self.signal(number)
+        signalled_at = self.changed_at
         try:
             code = self.process.wait(STOP_WITHIN_S * self.cluster.patience)
-            if has_crashed or (code < 0 and -code not in (SIGINT, SIGKILL, SIGTERM)):
+            if has_crashed or (code < 0 and -code not in STOP_SIGNALS):
                 self.site.crashes.append(self.last_words())
-            return code
         except subprocess.TimeoutExpired:
+            code = None
+        is_harmed = self.impairments or self.changed_at != signalled_at
+        if not is_harmed and (code is None or self.log().count(HUNG_SHUTDOWN) > hangs_before):
+            self.site.crashes.append(f"the shutdown of {self.node} hung:\n{self.log()[-1000:]}")
+        if code is None:
             self.kill()
-            return None
-        finally:
-            self.note_change()
+        self.note_change()
+        return code
 
     def kill(self):
         self.stop(SIGKILL)

@@ -34,7 +34,7 @@ def run_tool(command, timeout_s):
         tool = subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.STDOUT)
         tool.wait(timeout_s)
     except FileNotFoundError:
-        print(f"{command[0]} is not installed (scripts/deps test)", flush=True)
+        print(f"{command[0]} is not installed (scripts/deps ci)", flush=True)
     except subprocess.TimeoutExpired:
         tool.kill()
         print(f"{command[0]} timed out", flush=True)

@@ -1,7 +1,8 @@
 """Runs one test for ctest, with a time limit and its own temporary directory.
 
 A test that exceeds the limit fails with stacks and logs. No process outlives the test, and a test
-that skipped something unexpected does not pass. cmake/Tests.cmake describes the options.
+that skipped something unexpected does not pass. Neither does one with a faulty node, or with a
+sanitizer report from any of its processes. cmake/Tests.cmake describes the options.
 """
 
 import argparse
@@ -15,11 +16,16 @@ import sys
 import tempfile
 import threading
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+
 import hang_report
 import process_tree
 import skips
+import times
+from node_process import FAULT_MARK, SANITIZER_WORDS
 
 FETCH_TIMEOUT_S = 1200
+CLIENT_SETTING = re.compile(r"CONSUL_|ETCDCTL_|CONCLAVE_(HTTP_|CA(CERT|PATH)|CLIENT_(CERT|KEY))")
 NO_CASES = re.compile(r"^(Ran 0 tests in|\[=+\] 0 tests from 0 test suites ran)", re.MULTILINE)
 
 
@@ -49,10 +55,19 @@ def copy_output(pipe, chunks):
         sys.stdout.buffer.flush()
 
 
-def run(command, timeout_s, scratch):
+def environment_of(tier, scratch):
+    """Leaves out the user's settings for a real cluster, and in the first tier its proxies."""
+    environment = {name: value for name, value in os.environ.items()
+                   if not CLIENT_SETTING.match(name)
+                   and not (tier == 1 and name.lower().endswith("_proxy"))}
+    for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS"):
+        environment[name] = f"{os.environ.get(name, '')}:log_path='{scratch}/sanitizer'"
+    return {**environment, "TMPDIR": str(scratch), "PYTHONFAULTHANDLER": "1",
+            "PYTHONUNBUFFERED": "1", "CONCLAVE_TEST_TIER": str(tier)}
+
+
+def run(command, timeout_s, scratch, environment):
     """Returns the command's exit code and its output, which is also printed."""
-    environment = {**os.environ, "TMPDIR": str(scratch), "PYTHONFAULTHANDLER": "1",
-                   "PYTHONUNBUFFERED": "1"}
     process = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL,
                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     chunks = []
@@ -71,17 +86,33 @@ def run(command, timeout_s, scratch):
     return 1 if code is None or code < 0 else code, b"".join(chunks).decode(errors="replace")
 
 
+def hidden_failures(output, scratch):
+    """Yields what fails a test whatever its exit code is."""
+    for path in sorted(scratch.glob("sanitizer.*")):
+        report = path.read_text(errors="replace")
+        if any(words in report for words in SANITIZER_WORDS):
+            yield f"a sanitizer reported\n{report[:16000]}"
+    if f"\n{FAULT_MARK}" in output:
+        yield "a node did not end cleanly"
+
+
 def run_and_judge(arguments, scratch):
-    code, output = 0, ""
+    code, output, environment = 0, "", environment_of(arguments.tier, scratch)
+    start = times.now()
     if arguments.fetch:
-        code, output = run([*arguments.command, "--fetch"], FETCH_TIMEOUT_S, scratch)
+        code, output = run([*arguments.command, "--fetch"], FETCH_TIMEOUT_S, scratch, environment)
     if code == 0:
         command = [*namespace_prefix(arguments.namespace), *arguments.command]
-        code, output = run(command, arguments.timeout, scratch)
+        code, output = run(command, arguments.timeout, scratch, environment)
     code = skips.exit_code(arguments.name, code, output)
+    for failure in hidden_failures(output, scratch):
+        print(f"FAILED: {failure}")
+        code = 1
     if code == 0 and NO_CASES.search(output):
         print("FAILED: the test ran no case")
         return 1
+    if code == 0 and arguments.times:
+        times.record(arguments.times, start)
     return code
 
 
@@ -90,6 +121,8 @@ def main():
     parser.add_argument("--name", required=True)
     parser.add_argument("--timeout", type=int, required=True, help="in seconds")
     parser.add_argument("--namespace", choices=["none", "preferred", "required"], default="none")
+    parser.add_argument("--tier", type=int, choices=[1, 2], default=2)
+    parser.add_argument("--times", type=pathlib.Path, help="the file for the CPU and wall time")
     parser.add_argument("--fetch", action="store_true")
     parser.add_argument("command", nargs="+")
     arguments = parser.parse_args()

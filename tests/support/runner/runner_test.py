@@ -112,7 +112,7 @@ class Runner(unittest.TestCase):
         self.assert_gone(re.search(r"native stacks of (\d+)", output)[1])
         if "ptrace: " in output:
             self.skipTest("this machine does not let gdb attach")
-        self.assertRegex(output, r"#\d+ .*base/run/loop\.cc")
+        self.assertRegex(output, r"#\d+ .*(Loop::run|base/run/loop\.cc)")
 
 
 if __name__ == "__main__":

@@ -10,8 +10,8 @@ import tempfile
 import unittest
 import urllib.request
 
-from server_process import (SANITIZER_WORDS, START_DEADLINE_S, ServerProcess, binary, free_port,
-                            wait_until)
+from node_process import SANITIZER_WORDS
+from server_process import START_DEADLINE_S, ServerProcess, binary, free_port, wait_until
 
 # Serves the files of its folder, so /ready succeeds while that file exists. It leaves a file for
 # each signal, and exits with 7 on SIGTERM.

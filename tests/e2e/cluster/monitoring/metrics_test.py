@@ -43,7 +43,7 @@ def samples(text):
 
 def promtool_objections(text):
     if shutil.which("promtool") is None:
-        raise unittest.SkipTest("promtool is missing (scripts/deps test installs prometheus)")
+        raise unittest.SkipTest("promtool is missing (scripts/deps ci installs prometheus)")
     ran = subprocess.run(["promtool", "check", "metrics"], input=text, text=True, check=False,
                          capture_output=True)
     return {line.split()[0] for line in (ran.stdout + ran.stderr).splitlines() if line}

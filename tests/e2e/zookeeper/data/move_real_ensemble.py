@@ -1,6 +1,6 @@
 """Moves a real ensemble to Conclave with -follow, and back, and compares the trees:
 
-    CONCLAVE_BINARY=build/dev/conclave PYTHONPATH=tests/support:tests/e2e/zookeeper \\
+    CONCLAVE_BINARY=build/trial/conclave PYTHONPATH=tests/support:tests/e2e/zookeeper \\
         python3 tests/e2e/zookeeper/data/move_real_ensemble.py 'ZOOKEEPER/lib/*' [--record]
 
 With --record, it also writes snapshot.snappy for import_test.py.
