@@ -15,9 +15,6 @@
 namespace conclave {
 namespace {
 
-/// No healthy run comes near it.
-constexpr timeval patience{10, 0};
-
 void must(bool done, const char* what) {
   if (!done) throw std::runtime_error(what);
 }
@@ -107,8 +104,6 @@ void TlsServer::run() {
   for (;;) {
     const int client = ::accept4(listening_, nullptr, nullptr, SOCK_CLOEXEC);
     if (client < 0) return;
-    ::setsockopt(client, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-    ::setsockopt(client, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
     serve(client);
     ::close(client);
   }

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstring>
 #include <stdexcept>
 
 namespace conclave::agent {
@@ -92,7 +91,7 @@ struct Http2Server::Talk {
                            void* user) {
     Talk& me = of(user);
     const std::size_t size = std::min(room, me.manners->body.size() - me.sent);
-    std::memcpy(to, me.manners->body.data() + me.sent, size);
+    std::copy_n(me.manners->body.data() + me.sent, size, to);
     me.sent += size;
     if (me.sent < me.manners->body.size()) return static_cast<ssize_t>(size);
     *flags |= NGHTTP2_DATA_FLAG_EOF;

@@ -109,7 +109,7 @@ class Asking : public SteppedTime {
     jobs.start();
     EXPECT_TRUE(run_until([this] { return link.is_connected(); }));
   }
-  ~Asking() override {
+  void TearDown() override {
     directory.stop();
     jobs.stop();
     run_for(20ms);

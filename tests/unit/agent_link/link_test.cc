@@ -115,7 +115,7 @@ class FakeServers final : public api::LastingRpc, public ServerCalls {
 class LinkTest : public SteppedTime {
  protected:
   LinkTest() { servers.learn({"a", "b"}, true); }
-  ~LinkTest() override {
+  void TearDown() override {
     jobs.stop();
     run_for(20ms);
   }
