@@ -23,14 +23,16 @@ if(CONCLAVE_JOINED AND CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
 endif()
 
+# Transparent huge pages save the compiler most of its page faults.
+set(CONCLAVE_COMPILER_ENVIRONMENT /usr/bin/env GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
 if(NOT CMAKE_CXX_COMPILER_LAUNCHER)
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CONCLAVE_COMPILER_ENVIRONMENT})
   find_program(CCACHE ccache)
   if(CCACHE)
-    # All checkouts share the cache: ccache makes paths relative, and knows a precompiled header,
-    # which holds the path of its checkout, by a checksum (see Joining.cmake).
-    set(CMAKE_CXX_COMPILER_LAUNCHER /usr/bin/env "CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}"
-        CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros
-        "${CCACHE}")
+    # All checkouts share the cache, because ccache makes paths relative. Precompiled.cmake says how
+    # it recognises a precompiled header.
+    list(APPEND CMAKE_CXX_COMPILER_LAUNCHER "CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}" CCACHE_NOHASHDIR=1
+         CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros "${CCACHE}")
   endif()
 endif()
 

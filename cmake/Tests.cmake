@@ -12,19 +12,19 @@
 #   Any other command.
 #
 # Both functions take these options:
+#     TIER 1               scripts/test runs the test; tests/README.md has the conditions. Without
+#                          this option, it is in the second tier, which .ci/run adds.
+#     SANITIZED            .ci/run runs this test of the second tier with sanitizers.
 #     TIMEOUT s            The test counts as hung after this time. The default is 300.
-#     COST n               Tests with a higher cost start earlier.
-#     PROCESSORS n         The test takes this many of ctest's slots. Two slots are about one core.
+#     SLOTS n              The test takes at least n tenths of a core, because it cannot bear delay.
 #     ENVIRONMENT A=b ...  The test gets these variables.
 #     NEEDS target ...     scripts/test builds these targets before it runs the test.
 #     FETCH                The command first runs with --fetch on the machine's network, to download
 #                          and build what it needs.
 
-# scripts/test builds the first target, and then the second one while the process tests run.
-add_custom_target(process_test_programs)
-add_custom_target(other_test_programs)
-configure_file("${CMAKE_CURRENT_LIST_DIR}/BuildDuringTests.cmake" BuildDuringTests.cmake @ONLY)
-set_property(DIRECTORY PROPERTY TEST_INCLUDE_FILES "${CMAKE_BINARY_DIR}/BuildDuringTests.cmake")
+set(times "${CMAKE_SOURCE_DIR}/tests/times.txt")
+file(READ "${times}" CONCLAVE_TEST_TIMES)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${times}")
 
 # Each commit tries a few seeds of its own, and every run of that commit tries the same ones.
 execute_process(COMMAND git rev-parse HEAD WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}"
@@ -36,14 +36,42 @@ if(head MATCHES "^[0-9a-f]+\n")
 endif()
 message(STATUS "Seed of sim_commit_seeds and crash_commit_seed: ${CONCLAVE_COMMIT_SEED}")
 
+# Long tests start first, and each takes one of ctest's slots for every tenth of a core that it was
+# measured to use. A test that mostly waits still gets two, for its bursts.
+function(conclave_schedule name slots_min)
+  set(cpu 200)  # Tenths of a second, for a test that has not been measured yet.
+  set(wall 1000)
+  if(CONCLAVE_TEST_TIMES MATCHES "\n${name} ([0-9]+)\\.([0-9]) ([0-9]+)\\.([0-9])")
+    math(EXPR cpu "${CMAKE_MATCH_1} * 10 + ${CMAKE_MATCH_2}")
+    math(EXPR wall "${CMAKE_MATCH_3} * 10 + ${CMAKE_MATCH_4}")
+  endif()
+  if(CONCLAVE_SANITIZE)  # Sanitizers about triple the CPU time.
+    math(EXPR wall "${wall} + 2 * ${cpu}")
+    math(EXPR cpu "3 * ${cpu}")
+  endif()
+  math(EXPR slots "1 + (9 * ${cpu} + ${wall} / 2) / ${wall}")
+  if(slots LESS slots_min)
+    set(slots ${slots_min})
+  endif()
+  set_tests_properties(${name} PROPERTIES COST ${wall} PROCESSORS ${slots})
+endfunction()
+
 function(conclave_add_test)
-  cmake_parse_arguments(ARG "FETCH" "NAME;LABEL;TIMEOUT;COST;PROCESSORS;NAMESPACE"
-                        "COMMAND;ENVIRONMENT;NEEDS" TIMEOUT 300 NAMESPACE none ${ARGN})
+  cmake_parse_arguments(ARG "FETCH;SANITIZED" "NAME;LABEL;TIER;TIMEOUT;SLOTS;NAMESPACE"
+                        "COMMAND;ENVIRONMENT;NEEDS"
+                        TIER 2 TIMEOUT 300 SLOTS 2 NAMESPACE none ${ARGN})
   if(ARG_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "${ARG_NAME}: unknown arguments: ${ARG_UNPARSED_ARGUMENTS}")
   endif()
   math(EXPR timeout "${ARG_TIMEOUT} * ${CONCLAVE_TIMEOUT_FACTOR}")
-  set(options --name ${ARG_NAME} --timeout ${timeout} --namespace ${ARG_NAMESPACE})
+  if(ARG_TIER EQUAL 1)
+    if(ARG_FETCH OR ARG_NAMESPACE STREQUAL required)
+      message(FATAL_ERROR "${ARG_NAME}: the first tier needs no network and no namespaces")
+    endif()
+    set(timeout 1800)  # Only a hang takes this long, even on a slow machine.
+  endif()
+  set(options --name ${ARG_NAME} --tier ${ARG_TIER} --timeout ${timeout}
+              --namespace ${ARG_NAMESPACE} --times "${CMAKE_BINARY_DIR}/times/${ARG_NAME}")
   # The runner enforces the timeout. The limit of ctest leaves it time to fetch and to report.
   math(EXPR limit "${timeout} + 240")
   if(ARG_FETCH)
@@ -55,39 +83,36 @@ function(conclave_add_test)
 
   # scripts/test reads the targets of the selected tests from the names of their fixtures.
   list(TRANSFORM ARG_NEEDS PREPEND "target:" OUTPUT_VARIABLE fixtures)
-  if(conclave IN_LIST ARG_NEEDS)
-    add_dependencies(process_test_programs ${ARG_NEEDS})
-  elseif(ARG_NEEDS)
-    add_dependencies(other_test_programs ${ARG_NEEDS})
-    list(APPEND fixtures other_test_programs)
+  set(labels ${ARG_LABEL} tier${ARG_TIER})
+  if(ARG_SANITIZED)
+    list(APPEND labels sanitized)
   endif()
-  set_tests_properties(${ARG_NAME} PROPERTIES LABELS "${ARG_LABEL}" TIMEOUT ${limit}
-                       SKIP_RETURN_CODE 77 FIXTURES_REQUIRED "${fixtures}")
-  foreach(property COST PROCESSORS ENVIRONMENT)
-    if(ARG_${property})
-      set_property(TEST ${ARG_NAME} PROPERTY ${property} ${ARG_${property}})
-    endif()
-  endforeach()
+  set_tests_properties(${ARG_NAME} PROPERTIES LABELS "${labels}" TIMEOUT ${limit}
+    SKIP_RETURN_CODE 77 FIXTURES_REQUIRED "${fixtures}" ENVIRONMENT "${ARG_ENVIRONMENT}")
+  conclave_schedule(${ARG_NAME} ${ARG_SLOTS})
 endfunction()
 
 function(conclave_process_test)
-  cmake_parse_arguments(ARG "OWN_NETWORK;ISOLATED;FETCH" "NAME;SCRIPT;LABEL;TIMEOUT;COST;PROCESSORS"
-                        "ARGS;ENVIRONMENT;NEEDS" LABEL cluster TIMEOUT 300 ${ARGN})
+  cmake_parse_arguments(ARG "OWN_NETWORK;ISOLATED;FETCH;SANITIZED"
+                        "NAME;SCRIPT;LABEL;TIER;TIMEOUT;SLOTS" "ARGS;ENVIRONMENT;NEEDS"
+                        LABEL cluster TIER 2 TIMEOUT 300 SLOTS 2 ${ARGN})
   set(options NAMESPACE preferred)
   if(ARG_OWN_NETWORK)
     set(options NAMESPACE none)
   elseif(ARG_ISOLATED)
     set(options NAMESPACE required)
   endif()
-  if(ARG_FETCH)
-    list(APPEND options FETCH)
-  endif()
+  foreach(flag FETCH SANITIZED)
+    if(ARG_${flag})
+      list(APPEND options ${flag})
+    endif()
+  endforeach()
   if(NOT ARG_ARGS AND ARG_SCRIPT MATCHES "_test\\.py$")
     set(ARG_ARGS -v)
   endif()
   get_filename_component(script "${ARG_SCRIPT}" ABSOLUTE)
   conclave_add_test(${ARG_UNPARSED_ARGUMENTS} ${options} NAME ${ARG_NAME} LABEL ${ARG_LABEL}
-    TIMEOUT ${ARG_TIMEOUT} COST ${ARG_COST} PROCESSORS ${ARG_PROCESSORS}
+    TIER ${ARG_TIER} TIMEOUT ${ARG_TIMEOUT} SLOTS ${ARG_SLOTS}
     COMMAND /usr/bin/python3 "${script}" ${ARG_ARGS}
     NEEDS conclave ${ARG_NEEDS}
     ENVIRONMENT "CONCLAVE_BINARY=$<TARGET_FILE:conclave>"

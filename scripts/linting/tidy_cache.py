@@ -2,12 +2,15 @@
 
 import functools
 import hashlib
+import os
 import pathlib
 import re
 
 from repository import ROOT, run
 
-PASSED = ROOT / "build" / "lint" / "passed"
+# All checkouts share the results, as they share ccache's.
+CACHES = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache")
+PASSED = CACHES / "conclave" / "clang-tidy"
 INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)
 
 
@@ -41,6 +44,6 @@ def tool_version() -> str:
 def marker(source: str, flags: list[str]) -> pathlib.Path:
     """Returns the file whose existence means that the source passed in its current form."""
     texts = [text_of(name) for name in [".clang-tidy", *sorted(inputs_of(source))]]
-    key = "\0".join([tool_version(), source, *flags, *texts])
+    key = "\0".join([tool_version(), source, *flags, *texts]).replace(str(ROOT), "")
     PASSED.mkdir(parents=True, exist_ok=True)
     return PASSED / hashlib.sha256(key.encode()).hexdigest()

@@ -14,7 +14,7 @@ function(conclave_fuzz name)
     set(replay_sources ${replay_sources} ${ARG_SOURCES} PARENT_SCOPE)
     set(replay_deps ${replay_deps} ${ARG_DEPS} PARENT_SCOPE)
   endif()
-  conclave_add_test(NAME fuzz_${name} LABEL fuzz NEEDS ${program}
+  conclave_add_test(NAME fuzz_${name} LABEL fuzz TIER 1 NEEDS ${program}
     COMMAND $<TARGET_FILE:${program}> ${argument} "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name}")
 endfunction()
 

@@ -42,6 +42,7 @@ succeeds "purged" inside dpkg --purge conclave
 
 boot
 succeeds "as documented" booted sh -ec "$(documented 'Debian package')"
+same "the README's output" active "$(booted systemctl is-active conclave-server)"
 printf 'ui = true\nlog_file = "/var/log/conclave/"\n' >"$TREE/etc/conclave/more.hcl"
 main_job conclave
 succeeds "the unit allows a log file" grep Starting "$TREE/var/log/conclave/consul.log"

@@ -9,5 +9,6 @@ conclave_process_test(NAME soak_rules SCRIPT rules_test.py LABEL soak OWN_NETWOR
 # A run keeps up to seven processes busy. If a part of it hangs, it ends by itself with all stacks.
 foreach(case secured_restore partitions restarts single_server mutants)
   conclave_process_test(NAME soak_${case} SCRIPT soak_test.py ARGS -v Soak.test_${case}
-                        LABEL soak TIMEOUT 1500 COST 150 PROCESSORS 2 OWN_NETWORK)
+                        LABEL soak TIMEOUT 1500 OWN_NETWORK)
 endforeach()
+set_property(TEST soak_restarts APPEND PROPERTY LABELS sanitized)

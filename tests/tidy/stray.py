@@ -41,11 +41,10 @@ def unbuilt_sources(tree):
 
 
 def unused_headers(tree):
-    """Precompiled ones are included by the compiler; cmake/ names them."""
+    """Precompiled ones are included by the compiler."""
     included = {name for path in tree.sources() for name in tree.includes(path)}
-    named = "\n".join(tree.text(path) for path in tree.paths if path.endswith(".cmake"))
     for path in tree.paths:
-        if path.endswith(".h") and path not in included and path not in named:
+        if path.endswith(".h") and path not in included and not path.startswith("cmake/"):
             yield f"{path}: nobody includes it"
 
 

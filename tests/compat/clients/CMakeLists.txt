@@ -1,5 +1,5 @@
 # Clients that others wrote, unmodified, against a real server.
-set(fetched FETCH COST 100 ENVIRONMENT "CONCLAVE_CLIENT_DIR=${CMAKE_BINARY_DIR}/clients")
+set(fetched FETCH ENVIRONMENT "CONCLAVE_CLIENT_DIR=${CMAKE_BINARY_DIR}/clients")
 conclave_process_test(NAME clients_python_consul SCRIPT python/python_consul_test.py LABEL clients)
 conclave_process_test(NAME clients_node_consul SCRIPT node/node_consul_test.py LABEL clients
   ${fetched})

@@ -5,3 +5,7 @@ conclave_process_test(NAME oracle_tls SCRIPT tls_test.py TIMEOUT 600 LABEL oracl
 conclave_process_test(NAME oracle_access_control SCRIPT differential.py ARGS --access-control on
   TIMEOUT 600 LABEL oracle)
 conclave_process_test(NAME oracle_command_lines SCRIPT command_lines.py TIMEOUT 600 LABEL oracle)
+# These scenarios do not depend on time, so one attempt must do.
+conclave_process_test(NAME oracle_consul_untimed SCRIPT differential.py LABEL oracle TIER 1
+  ARGS --attempts 1 --jobs 1 --only kv:* --only txn:* --only catalog:* --only health:*
+       --only filters:*)

@@ -28,7 +28,8 @@ class FirstStartTest(unittest.TestCase):
     def tree_that_builds_by(self, command, preset):
         tree = self.scratch()
         (tree / "scripts").mkdir()
-        (tree / "scripts/deps").symlink_to(ROOT / "scripts/deps")
+        for name in ("scripts/deps", "scripts/steps.sh"):
+            (tree / name).symlink_to(ROOT / name)
         script = (ROOT / "scripts/run").read_text()
         script = script.replace("etcd-port 2379", f"etcd-port {self.etcd}")
         script = script.replace("zookeeper-port 2181", f"zookeeper-port {self.zookeeper}")

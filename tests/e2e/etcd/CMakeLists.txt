@@ -1,12 +1,11 @@
 # The etcd API of real processes.
-conclave_process_test(NAME etcd_recording SCRIPT recording/differential.py LABEL oracle TIMEOUT 600
-  COST 100)
+conclave_process_test(NAME etcd_recording SCRIPT recording/differential.py LABEL oracle TIMEOUT 600)
 conclave_process_test(NAME etcd_history_leaders SCRIPT history_test.py
-  ARGS -v -k leaders_fail -k random TIMEOUT 600 COST 100)
+  ARGS -v -k leaders_fail -k random TIMEOUT 600)
 conclave_process_test(NAME etcd_history_snapshot SCRIPT history_test.py ARGS -v -k installs
-  TIMEOUT 600 COST 100)
+  TIMEOUT 600)
 conclave_process_test(NAME etcd_history_restore SCRIPT history_test.py ARGS -v -k backups
-  TIMEOUT 600 COST 100)
+  TIMEOUT 600)
 conclave_process_test(NAME etcd_security SCRIPT security_test.py TIMEOUT 600)
 conclave_process_test(NAME etcd_stale_refusals SCRIPT stale_refusals_test.py TIMEOUT 600)
 conclave_process_test(NAME etcd_space SCRIPT space_test.py TIMEOUT 600)
@@ -19,4 +18,6 @@ conclave_process_test(NAME etcd_port SCRIPT port_test.py TIMEOUT 600)
 conclave_process_test(NAME etcd_port_threads SCRIPT port_test.py TIMEOUT 600
   ENVIRONMENT CONCLAVE_FRONT_THREADS=2)
 conclave_process_test(NAME etcd_history_threads SCRIPT history_test.py ARGS -v -k leaders_fail
-  TIMEOUT 600 COST 100 ENVIRONMENT CONCLAVE_FRONT_THREADS=2)
+  TIMEOUT 600 ENVIRONMENT CONCLAVE_FRONT_THREADS=2)
+conclave_process_test(NAME etcd_recording_untimed SCRIPT recording/differential.py LABEL oracle
+  TIER 1 ARGS --only kv/* --only txn/* --only watch/events --only watch/past --only gateway/kv)

@@ -20,15 +20,16 @@ conclave_test(
           zookeeper/workload.cc
   DEPS base_core raft_core raft_host raft_net daemon_expiry daemon_read daemon_replica daemon_state
        daemon_verification daemon_zookeeper_connection tests_simulation_raft_cluster
-       tests_simulation_sim_keyspace fmt::fmt
-  TIMEOUT 900)
+       tests_simulation_sim_keyspace fmt::fmt)
 target_compile_definitions(sim PRIVATE CONCLAVE_CORE_MUTATIONS)
-# The program is one; its mistakes on purpose are an entry of their own.
-set_property(TEST sim PROPERTY ENVIRONMENT GTEST_FILTER=-*Mutants*)
-set_tests_properties(sim PROPERTIES COST 300 PROCESSORS 2)
-conclave_add_test(NAME sim_mutants LABEL sim TIMEOUT 600 COST 100 PROCESSORS 2 NEEDS sim
+# The first tier runs a few of the seeds of sim_seeds.
+set_property(TEST sim PROPERTY ENVIRONMENT SIM_SEEDS=4 SIM_MOVES=6 SIM_SICKNESS=3
+             GTEST_FILTER=*whatever*:*same_seed*:*wherever*:*sick*-*Mutants*)
+conclave_add_test(NAME sim_seeds LABEL sim SANITIZED TIMEOUT 1800 NEEDS sim
+  COMMAND $<TARGET_FILE:sim> --gtest_filter=-*Mutants*)
+conclave_add_test(NAME sim_mutants LABEL sim SANITIZED TIMEOUT 600 NEEDS sim
   COMMAND $<TARGET_FILE:sim> --gtest_filter=*Mutants*)
 # Four consecutive seeds include the clients of every protocol.
-conclave_add_test(NAME sim_commit_seeds LABEL sim NEEDS sim
+conclave_add_test(NAME sim_commit_seeds LABEL sim SANITIZED NEEDS sim
   COMMAND $<TARGET_FILE:sim> --gtest_filter=Simulation.holds_whatever_happens
   ENVIRONMENT SIM_FIRST=${CONCLAVE_COMMIT_SEED} SIM_SEEDS=4)

@@ -1,5 +1,6 @@
 conclave_test(
   NAME unit_api_rpc
   LABEL unit
+  REAL_TIME
   SOURCES bodies_test.cc body_test.cc rpc_test.cc
   DEPS api_rpc)

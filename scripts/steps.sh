@@ -1,0 +1,97 @@
+# shellcheck shell=bash
+# Functions that the scripts share, to build and test with visible progress and within the machine's
+# limits. The caller's directory is the root of the repository.
+
+PROGRESS_INTERVAL_S=10
+COMPILER_MIB=1500
+TESTS_MIB_PER_CORE=1500
+SLOTS_PER_CORE=10  # As in cmake/Tests.cmake.
+
+# Prints how many jobs of this size fit the cores and the free memory, also those of a container.
+parallel_jobs() {  # MiB
+  if [[ -n ${CONCLAVE_JOBS-} ]]; then
+    if [[ ! $CONCLAVE_JOBS =~ ^[1-9][0-9]*$ ]]; then
+      echo "CONCLAVE_JOBS must be a positive number, not '$CONCLAVE_JOBS'" >&2
+      return 2
+    fi
+    echo "$CONCLAVE_JOBS"
+    return
+  fi
+  local group limits=(/proc/meminfo) file
+  group=$(sed -n 's/^0:://p' /proc/self/cgroup)/
+  while [[ $group == */* ]]; do
+    group=${group%/*}
+    for file in /sys/fs/cgroup"$group"/{cpu.max,memory.max,memory/memory.limit_in_bytes}; do
+      if [[ -r $file ]]; then limits+=("$file"); fi
+    done
+  done
+  jobs_within "$(nproc)" "$1" "${limits[@]}"
+}
+
+jobs_within() {  # cores MiB files-with-limits...
+  awk -v jobs="$1" -v mib="$2" '
+    function at_most(limit) { if (limit < jobs) jobs = int(limit) }
+    $1 == "MemAvailable:" { at_most($2 / 1024 / mib) }
+    $1 ~ /^[0-9]+$/ { at_most(FILENAME ~ /cpu.max$/ ? $1 / $2 + 0.5 : $1 / 1048576 / mib) }
+    END { print (jobs < 1 ? 1 : jobs) }' "${@:3}"
+}
+
+minutes_since() { printf '%d:%02d' $(((SECONDS - $1) / 60)) $(((SECONDS - $1) % 60)); }
+
+# Reads a command's output, and shows the elapsed time with ninja's count of steps: in one line of a
+# terminal, or in a new line of a file every ten seconds. It is silent for the first three seconds.
+show_progress() {  # activity
+  local line steps='' start=$SECONDS due=$((SECONDS + 3)) format='%s\n' every=$PROGRESS_INTERVAL_S
+  if [[ -t 2 ]]; then format='\r%s\033[K' every=1; fi
+  while read -r -t 1 line || [[ $? -gt 128 ]]; do
+    if [[ $line =~ ^\[([0-9]+)/([0-9]+)\] && $line != *Re-* ]]; then
+      steps=", step ${BASH_REMATCH[1]} of ${BASH_REMATCH[2]}"
+    fi
+    if ((SECONDS >= due)); then
+      # shellcheck disable=SC2059
+      printf "$format" "  $(minutes_since "$start") $1$steps" >&2
+      due=$((SECONDS + every))
+    fi
+  done
+  if [[ -t 2 ]]; then printf '\r\033[K' >&2; fi
+}
+
+# Appends the command's output to the log. It needs `set -o pipefail`.
+with_progress() {  # activity log command...
+  "${@:3}" 2>&1 | tee -a "$2" | show_progress "$1"
+}
+
+# Builds the targets of a preset. Without targets, it only brings the configuration up to date.
+build() {  # preset [targets...]
+  local folder=build/$1 log=build/$1.log targets=("${@:2}") jobs
+  jobs=$(parallel_jobs "$COMPILER_MIB") || return
+  if ! mkdir -p "$folder" 2>/dev/null || [[ ! -w $folder ]]; then
+    echo "$0: cannot write to $PWD/$folder. If root built it: sudo chown -R $(id -un) ." >&2
+    return 1
+  fi
+  # shellcheck disable=SC2094  # The folder is opened only to lock it.
+  {
+    if ! flock --nonblock 9; then
+      with_progress "waiting for another build in $folder" /dev/null flock 9
+    fi
+    : >"$log"
+    if [[ -f $folder/build.ninja ]] || with_progress configuring "$log" cmake --preset "$1"; then
+      NINJA_STATUS='[%f/%t] ' with_progress "building with -j$jobs" "$log" \
+        ninja -C "$folder" -j "$jobs" "${targets[@]:-build.ninja}" && return
+    fi
+  } 9<"$folder"
+  tail -n 40 "$log" >&2
+  echo "$0: the build failed; the full output is in $log." >&2
+  return 1
+}
+
+# Builds what the selected tests need, and then runs them.
+build_and_test() {  # preset [arguments of ctest...]
+  local cores targets
+  build "$1" || return
+  mapfile -t targets < <(ctest --preset "$@" --show-only=json-v1 |
+    grep -oP '"target:\K[^"]+' | sort -u)
+  build "$1" "${targets[@]}" || return
+  cores=$(parallel_jobs "$TESTS_MIB_PER_CORE")
+  ctest --no-tests=error --no-label-summary -j "$((cores * SLOTS_PER_CORE))" --preset "$@"
+}

@@ -1,0 +1,52 @@
+"""Runs the README's examples, and compares their output with the README's."""
+
+import os
+import pathlib
+import re
+import subprocess
+import tempfile
+import unittest
+
+from server_process import ServerProcess, binary
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+README = (ROOT / "README.md").read_text(encoding="utf-8")
+
+
+def examples(prompt):
+    """Returns the commands and the output lines of the blocks with that prompt."""
+    blocks = re.findall(r"^```console\n(.*?)^```$", README, re.MULTILINE | re.DOTALL)
+    lines = [line for block in blocks if block.startswith(prompt) for line in block.splitlines()]
+    return ([line.removeprefix(prompt) for line in lines if line.startswith(prompt)],
+            [line for line in lines if not line.startswith(prompt)])
+
+
+def without_fences(lines):
+    return [re.sub(r"token \d+$", "token N", line) for line in lines]
+
+
+class Examples(unittest.TestCase):
+    def test_a_new_node_prints_what_the_readme_shows(self):
+        commands, output = examples("$ ")
+        self.assertTrue(output)
+        server = self.enterContext(ServerProcess(dev=True))
+        clone = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (clone / "build/trial").mkdir(parents=True)
+        (clone / "build/trial/conclave").symlink_to(os.path.abspath(binary()))
+        script = "\n".join(commands).replace(":8500/", f":{server.http_port}/")
+        done = subprocess.run(["bash", "-euo", "pipefail", "-c", script], cwd=clone, text=True,
+                              env={**os.environ, "CONSUL_HTTP_ADDR": server.address}, check=False,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(without_fences(done.stdout.splitlines()), without_fences(output))
+        self.assertEqual(done.returncode, 0)
+
+    def test_the_commands_for_root_are_those_that_run_under_a_real_systemd(self):
+        """tests/packaging/package.sh runs this row of docs/install.md, which takes root."""
+        page = (ROOT / "docs/install.md").read_text(encoding="utf-8")
+        row = re.findall(r"`(.*?)`", re.search(r"(?m)^\| \[Debian package\].*", page)[0])
+        self.assertEqual(examples("# "),
+                         ([*row, "systemctl is-active conclave-server"], ["active"]))
+
+
+if __name__ == "__main__":
+    unittest.main()
