@@ -7,6 +7,9 @@ COMPILER_MIB=1500
 TESTS_MIB_PER_CORE=1500
 SLOTS_PER_CORE=10  # As in cmake/Tests.cmake.
 
+# Ninja turns Ctrl-C into an ordinary failure, which a script would report or continue after.
+trap 'echo >&2; exit 130' INT
+
 # Prints how many jobs of this size fit the cores and the free memory, also those of a container.
 parallel_jobs() {  # MiB
   if [[ -n ${CONCLAVE_JOBS-} ]]; then
@@ -66,7 +69,7 @@ build() {  # preset [targets...]
   local folder=build/$1 log=build/$1.log targets=("${@:2}") jobs
   jobs=$(parallel_jobs "$COMPILER_MIB") || return
   if ! mkdir -p "$folder" 2>/dev/null || [[ ! -w $folder ]]; then
-    echo "$0: cannot write to $PWD/$folder. If root built it: sudo chown -R $(id -un) ." >&2
+    echo "$0: cannot write to $folder. If root built it: sudo chown -R $(id -un) ${PWD@Q}" >&2
     return 1
   fi
   # shellcheck disable=SC2094  # The folder is opened only to lock it.

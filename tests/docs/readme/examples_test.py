@@ -13,12 +13,9 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 README = (ROOT / "README.md").read_text(encoding="utf-8")
 
 
-def examples(prompt):
-    """Returns the commands and the output lines of the blocks with that prompt."""
-    blocks = re.findall(r"^```console\n(.*?)^```$", README, re.MULTILINE | re.DOTALL)
-    lines = [line for block in blocks if block.startswith(prompt) for line in block.splitlines()]
-    return ([line.removeprefix(prompt) for line in lines if line.startswith(prompt)],
-            [line for line in lines if not line.startswith(prompt)])
+def lines_of(language):
+    blocks = re.findall(rf"^```{language}\n(.*?)^```$", README, re.MULTILINE | re.DOTALL)
+    return "".join(blocks).splitlines()
 
 
 def without_fences(lines):
@@ -27,7 +24,8 @@ def without_fences(lines):
 
 class Examples(unittest.TestCase):
     def test_a_new_node_prints_what_the_readme_shows(self):
-        commands, output = examples("$ ")
+        commands = [line[2:] for line in lines_of("console") if line.startswith("$ ")]
+        output = [line for line in lines_of("console") if not line.startswith("$ ")]
         self.assertTrue(output)
         server = self.enterContext(ServerProcess(dev=True))
         clone = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -44,8 +42,8 @@ class Examples(unittest.TestCase):
         """tests/packaging/package.sh runs this row of docs/install.md, which takes root."""
         page = (ROOT / "docs/install.md").read_text(encoding="utf-8")
         row = re.findall(r"`(.*?)`", re.search(r"(?m)^\| \[Debian package\].*", page)[0])
-        self.assertEqual(examples("# "),
-                         ([*row, "systemctl is-active conclave-server"], ["active"]))
+        self.assertEqual(lines_of("sh"),
+                         [*row, "systemctl is-active conclave-server  # prints: active"])
 
 
 if __name__ == "__main__":

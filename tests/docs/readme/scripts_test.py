@@ -42,6 +42,14 @@ class Scripts(unittest.TestCase):
         self.assertEqual(process.returncode, 7)
         self.assertEqual((self.folder / "log").read_text(), "[3/9] a.o\n")
 
+    def test_scripts_test_refuses_arguments_that_ctest_would_ignore(self):
+        for words in (["--sanitise"], ["unit_base_core"], ["-R"], ["-R", ""], ["-L", "-V"]):
+            # If the script accepts them, this setting stops it before it builds.
+            done = subprocess.run([ROOT / "scripts/test", *words], capture_output=True, text=True,
+                                  env={**os.environ, "CONCLAVE_JOBS": "0"}, check=False)
+            self.assertRegex(done.stderr, f"{words[0]}.*see --help")
+            self.assertEqual(done.returncode, 2)
+
     def deps_without_root(self, missing):
         """Runs scripts/deps as a user that sudo refuses, on a machine that lacks one package."""
         self.folder.chmod(0o755)
