@@ -1,7 +1,7 @@
 add_subdirectory(keyspace)
 
-# The core that can make mistakes (raft/core/mutation.h) is compiled into the program. It defines
-# all that the library raft_core does, so the linker takes nothing from there.
+# The core that can make mistakes (raft/core/mutation.h) is compiled into the program. Its
+# definitions win over those of raft_core, which the linker may load for a template instance.
 file(GLOB core_sources CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}"
      "${CMAKE_SOURCE_DIR}/raft/core/*.cc")
 conclave_test(
@@ -22,6 +22,7 @@ conclave_test(
        daemon_verification daemon_zookeeper_connection tests_simulation_raft_cluster
        tests_simulation_sim_keyspace fmt::fmt)
 target_compile_definitions(sim PRIVATE CONCLAVE_CORE_MUTATIONS)
+target_link_options(sim PRIVATE -Wl,--allow-multiple-definition)
 # The first tier runs a few of the seeds of sim_seeds.
 set_property(TEST sim PROPERTY ENVIRONMENT SIM_SEEDS=4 SIM_MOVES=6 SIM_SICKNESS=3
              GTEST_FILTER=*whatever*:*same_seed*:*wherever*:*sick*-*Mutants*)
