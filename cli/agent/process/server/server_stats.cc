@@ -68,18 +68,22 @@ Task<Result<void>> ServerPart::check_ready() {
   if (!consensus_ || !daemon::hears_leader(facts)) co_return fail_without_leader();
   if (!daemon::serves_stale_reads(facts))
     co_return fail(ErrorCode::unavailable, daemon::why_not_ready(facts));
-  const raft::Server* self = raft::find_member(consensus_->host().node().configuration(),
-                                               {identity_.node_id}, log_identity_.incarnation);
-  const std::string zone_tag = daemon::read_autopilot(reader_->open().rows())
-                                   .value_or(api::AutopilotConfig{})
-                                   .redundancy_zone_tag;
-  const bool may_stand_by = config_.read_replica || config_.node_meta.contains(zone_tag);
-  if (self == nullptr || (self->suffrage != raft::Suffrage::voter && !may_stand_by)) {
-    co_return fail(ErrorCode::unavailable, "this server is not a voter yet");
-  }
+  const auto check_vote = [this]() -> Result<void> {
+    if (!consensus_) return fail_without_leader();
+    const raft::Server* self = raft::find_member(consensus_->host().node().configuration(),
+                                                 {identity_.node_id}, log_identity_.incarnation);
+    const std::string zone_tag = daemon::read_autopilot(reader_->open().rows())
+                                     .value_or(api::AutopilotConfig{})
+                                     .redundancy_zone_tag;
+    const bool may_stand_by = config_.read_replica || config_.node_meta.contains(zone_tag);
+    if (self != nullptr && (self->suffrage == raft::Suffrage::voter || may_stand_by)) return {};
+    return fail(ErrorCode::unavailable, "this server is not a voter yet");
+  };
+  CONCLAVE_CO_TRY(check_vote());
   // A majority confirms the leader, and this server applies all that was committed.
   CONCLAVE_CO_TRY(co_await replica_.read_permit(api::Consistency::consistent));
-  co_return Result<void>();
+  // A server that returns after its removal learns only now that it has lost its vote.
+  co_return check_vote();
 }
 
 }  // namespace conclave::cli
