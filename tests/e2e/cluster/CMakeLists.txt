@@ -13,7 +13,7 @@ conclave_process_test(NAME cluster_certificates SCRIPT certificates_test.py TIME
 conclave_process_test(NAME cluster_config_watches SCRIPT config_watches_test.py)
 conclave_process_test(NAME cluster_connection_locks SCRIPT locks/connection_locks_test.py
   OWN_NETWORK TIMEOUT 600)
-conclave_process_test(NAME cluster_consul_snapshot SCRIPT consul_snapshot_test.py TIER 1)
+conclave_process_test(NAME cluster_consul_snapshot SCRIPT consul_snapshot_test.py)
 conclave_process_test(NAME cluster_cut_off SCRIPT cut_off_test.py OWN_NETWORK)
 conclave_process_test(NAME cluster_dns SCRIPT dns_test.py)
 conclave_process_test(NAME cluster_debug_command SCRIPT commands/debug_command_test.py)
