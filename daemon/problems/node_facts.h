@@ -108,6 +108,7 @@ struct NodeFacts {
   /// The blocks, such as "tls.etcd", that have a CA but do not require client certificates.
   std::vector<std::string> unused_client_cas = {};
   bool etcd_needs_certificates = false;
+  double keyring_unfinished_s = 0;  ///< Time since its encryption keys changed; 0 with one key.
   api::ClientPressure clients = {};
 
   static constexpr auto fields() {
@@ -153,6 +154,7 @@ struct NodeFacts {
                            field(0, "Settings", &N::settings),
                            field(0, "UnusedClientCAs", &N::unused_client_cas),
                            field(0, "EtcdNeedsCertificates", &N::etcd_needs_certificates),
+                           field(0, "KeyringUnfinished", &N::keyring_unfinished_s),
                            field(0, "Clients", &N::clients)};
   }
 };

@@ -76,7 +76,8 @@ NodeFacts NodeSampler::sample() {
       .expired_zookeeper_sessions =
           increase(expired_sessions_, "conclave.zookeeper.sessions_expired"),
       .xds_limits_reached = increase(xds_limits_reached_, "conclave.xds.limits_reached"),
-      .check_changes = check_changes(now)};
+      .check_changes = check_changes(now),
+      .keyring_unfinished_s = gauge("conclave.keyring.unfinished_seconds")};
   // The size is 0 until the disk has been measured.
   if (gauge("conclave.disk.size_bytes") > 0) facts.free_bytes = gauge("conclave.disk.free_bytes");
   for (const GaugeReading& job : read_series(metrics_, "conclave.background.failing_seconds")) {

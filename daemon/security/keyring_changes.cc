@@ -36,7 +36,10 @@ KeyringChanges::KeyringChanges(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers&
       keyring_(std::move(keyring)),
       self_id_(std::move(self_id)),
       turns_(main_, clock_, turns_max, turn_patience),
-      adopted_at_(clock_.boot_now()) {
+      adopted_at_(clock_.boot_now()),
+      unfinished_seconds_(jobs.metrics().gauge(
+          "conclave.keyring.unfinished_seconds",
+          "While several encryption keys are installed: the time since they last changed")) {
   jobs.add({.name = "keyring", .period = exchange_period, .run = [this](JobRun) {
               return ask_leader();
             }});
@@ -48,11 +51,18 @@ KeyringChanges::KeyringChanges(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers&
 Task<Result<std::string>> KeyringChanges::on_exchange(std::string body) {
   const api::KeyringRecord before = keyring_->record();
   auto answer = keyring_->answer(body);
-  if (keyring_->record() != before) adopted_at_ = clock_.boot_now();
+  if (keyring_->record() != before) note_change();
   co_return answer;
 }
 
+void KeyringChanges::note_change() {
+  adopted_at_ = clock_.boot_now();
+  unfinished_seconds_.set(0);
+}
+
 Task<JobResult> KeyringChanges::ask_leader() {
+  if (keyring_->record().keys.size() > 1)
+    unfinished_seconds_.set(std::chrono::duration<double>(clock_.boot_now() - adopted_at_).count());
   const LeaderInfo leader = replica_.leader();
   // Until a leader is known it is looked for sooner.
   if (leader.leader_address.empty()) co_return exchange_period / 10;
@@ -65,7 +75,7 @@ Task<JobResult> KeyringChanges::ask_leader() {
 
 Result<void> KeyringChanges::adopt(const api::KeyringRecord& record) {
   CONCLAVE_TRY_ASSIGN(const bool is_new, keyring_->adopt(record));
-  if (is_new) adopted_at_ = clock_.boot_now();
+  if (is_new) note_change();
   return {};
 }
 

@@ -14,6 +14,7 @@
 #include "base/jobs/runner.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
+#include "base/run/metrics.h"
 #include "daemon/members/async_mutex.h"
 #include "daemon/members/node_names.h"
 #include "daemon/members/raft_control.h"
@@ -55,6 +56,7 @@ class KeyringChanges final : public KeyringOperations {
   Task<Result<void>> change(KeyringWish wish, std::string key);
   Task<KeyringReport> list_on_main();
   Result<void> adopt(const api::KeyringRecord& record);
+  void note_change();
 
   Loop& main_;
   const Clock& clock_;
@@ -67,6 +69,7 @@ class KeyringChanges final : public KeyringOperations {
   const std::string self_id_;
   AsyncMutex turns_;
   Nanos adopted_at_;  ///< When this server has taken what is in force, or started.
+  Gauge& unfinished_seconds_;
 };
 
 }  // namespace conclave::daemon

@@ -15,6 +15,8 @@ constexpr Nanos replace_certificate_within = std::chrono::days(14);
 /// A new CA must reach every node and client, which takes longer than a new certificate.
 constexpr Nanos replace_ca_within = std::chrono::days(180);
 constexpr Nanos certificate_expires_soon = std::chrono::hours(12);
+/// Between two steps, `keyring -rotate` waits 20 s for the agents, and gives up after 45 s.
+constexpr double key_rotation_pause_s_max = 60;
 
 constexpr std::string_view new_certificate_command = "conclave tls cert create -{role}";
 
@@ -130,6 +132,16 @@ Cases ca_rotation_unfinished(const Facts& facts) {
   return only_if(!facts.security->rotation.empty(), {facts.security->rotation});
 }
 
+/// Keys change one at a time, so this also finds servers that differ: one side has several keys.
+Cases key_rotation_unfinished(const Facts& facts) {
+  std::string servers;
+  for (const NodeFacts& node : facts.nodes) {
+    if (node.keyring_unfinished_s < key_rotation_pause_s_max) continue;
+    servers += (servers.empty() ? "" : ", ") + node.name;
+  }
+  return only_if(!servers.empty(), {servers});
+}
+
 constexpr Rule security_table[] = {
     {"certificate_expired", Severity::critical, Kind::node, certificates<Expiry::expired>,
      "The certificate{2} of {0} has expired, so connections that use it fail.",
@@ -172,6 +184,10 @@ constexpr Rule security_table[] = {
     {"ca_rotation_unfinished", Severity::warning, Kind::cluster, ca_rotation_unfinished,
      "CA rotation stopped in phase {1}, so the old CA is still trusted.", "Finish the rotation.",
      "conclave cluster rotate-ca"},
+    {"key_rotation_unfinished", Severity::warning, Kind::cluster, key_rotation_unfinished,
+     "A rotation of the encryption key is unfinished, so several keys are still accepted by {1}.",
+     "Run the command once, while all servers are up, and keep the key that it prints.",
+     "conclave keyring -rotate"},
 };
 
 }  // namespace

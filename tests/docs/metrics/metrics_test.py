@@ -20,6 +20,7 @@ from zookeeper_client import connect
 
 PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs" / "reference/metrics.md"
 TABLE = re.compile(r"^<!-- metrics: (.*) -->\n(?:\n(?:\|.*\n)+)?", re.MULTILINE)
+KEY = "A" * 43 + "="
 LATE = {"conclave_once_missed_periods", "conclave_problem", "conclave_keyspace_keys"}
 
 
@@ -39,7 +40,8 @@ def shown(node):
 
 def exposed():
     """Uses a server and an agent until every metric has a series, and returns them all."""
-    cluster = Cluster(1, config={"storage": {"keyspace_quotas": {"kv": {"keys": 1000}}}})
+    cluster = Cluster(1, config={"encrypt": KEY,
+                                 "storage": {"keyspace_quotas": {"kv": {"keys": 1000}}}})
     etcd_port = cluster.members[0].ports["etcd"] = free_port()
     zookeeper_port = cluster.members[0].ports["zookeeper"] = free_port()
     grpc_port = cluster.members[0].ports["grpc"] = free_port()
@@ -53,7 +55,7 @@ def exposed():
             subprocess.run([binary(), "tls", *words], cwd=papers, check=True)
         certificate = {"cert_file": f"{papers}/dc1-client-consul-0.pem",
                        "key_file": f"{papers}/dc1-client-consul-0-key.pem"}
-        agent = cluster.add_agent("agent-1", {"tls": {"internal_rpc": certificate}})
+        agent = cluster.add_agent("agent-1", {"encrypt": KEY, "tls": {"internal_rpc": certificate}})
         agent.ports["grpc"] = grpc_port  # It is taken, which has a metric.
         agent.start(wait=False)
         agent.wait_until_listed()

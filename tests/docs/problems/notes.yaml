@@ -187,6 +187,8 @@ problems:
       when: A node cannot apply the cluster's security settings, or store its certificate.
     ca_rotation_unfinished:
       when: The old CA is still trusted.
+    key_rotation_unfinished:
+      when: A server has several encryption keys, and they have not changed for a minute.
   Services, jobs, queues and locks:
     service_down:
       when: Every instance of a service is critical, so DNS returns none.

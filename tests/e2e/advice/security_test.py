@@ -1,5 +1,6 @@
 """The advice about tokens, certificates and secured clusters."""
 
+import base64
 import json
 import re
 import shlex
@@ -32,6 +33,17 @@ class Security(AdviceCase):
         self.shell("conclave cluster open -until known")
         self.follow("security_unfinished")
         self.ends("security_unfinished")
+
+    @full_run
+    @follows("key_rotation_unfinished")
+    def test_a_rotation_of_the_encryption_key_is_finished(self) -> None:
+        old, new = (base64.b64encode(letter * 32).decode() for letter in (b"o", b"n"))
+        self.start(encrypt=old)
+        self.shell(f"conclave keyring -install={new}")
+        printed = re.findall('encrypt = "(.*)"', self.follow("key_rotation_unfinished"))
+        self.ends("key_rotation_unfinished")
+        installed = re.findall(r"(\S+) \[1/1]", self.shell("conclave keyring -list"))
+        self.assertEqual(list(set(installed)), printed)
 
     def join(self, line: str, name: str) -> NodeProcess:
         """Runs a `cluster join` with a directory and ports of its own, and starts that node."""

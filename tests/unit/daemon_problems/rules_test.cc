@@ -170,6 +170,8 @@ const Cause causes[] = {
      "security settings: no key"},
     {"ca_rotation_unfinished", "", [](Facts& f) { f.security->rotation = "signing"; },
      "in phase signing"},
+    {"key_rotation_unfinished", "", [](Facts& f) { f.nodes[1].keyring_unfinished_s = 60; },
+     "still accepted by s2."},
 
     {"service_down", "web", [](Facts& f) { f.state.failing_services = {{"web", 2, 2}}; },
      "No healthy instances of web."},
@@ -323,6 +325,7 @@ TEST(Rules, ordinary_states_are_no_problem) {
       },
       [](Facts& f) { f.state.queues = {{.name = "busy", .ready = 9, .taken = 1}}; },
       [](Facts& f) { f.nodes[0].free_bytes.reset(); },
+      [](Facts& f) { f.nodes[0].keyring_unfinished_s = 45; },
       [](Facts& f) { f.nodes[0].authorities = {{.life = {600, 900}, .is_root = false}}; },
       [](Facts& f) { f.nodes[0].authorities = {{.life = {-1, 900, true}, .is_renewed = true}}; },
       [](Facts& f) { f.nodes[0].refused_callers["10.0.0.9"] = "why"; },
