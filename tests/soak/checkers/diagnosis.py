@@ -10,6 +10,8 @@ from checkers.excuses import harmed, lost_majority
 from clients.keyspaces import ZooKeeperClient
 
 NAMES_WITHIN_S = 20
+# A rotation may pause for a minute, which servers measure every 10 s.
+GRACE_S = {"key-rotation": 70}
 ANSWERS_WITHIN_S = 30
 # Agents correct the catalog about once a minute.
 CLEAN_WITHIN_S = 90
@@ -28,6 +30,7 @@ PROBLEMS = {
     "half-secured": {"security_unfinished"},
     "kept-out": {"cluster_exists", "foreign_server", "node_refused"},
     "key-quota": {"key_quota_nearly_reached"},
+    "key-rotation": {"key_rotation_unfinished"},
     "limit": {"client_limited"},
     "lost-host": {"node_down", "node_without_agent", "server_unreachable"},
     "quorum": {"no_leader"},
@@ -128,7 +131,7 @@ class Diagnosis(Checker):
         def is_named(findings):
             return unless() or any(map(names_it, findings))
         began = time.monotonic()
-        findings = self.poll(NAMES_WITHIN_S, is_named, at)
+        findings = self.poll(GRACE_S.get(subject, 0) + NAMES_WITHIN_S, is_named, at)
         # A second event that harms the servers meanwhile may hide this fault behind a worse one.
         is_hidden = not self.run.step.is_alone and self.run.cluster.healthy_since() > began
         if findings is not None and not is_hidden:

@@ -1,5 +1,6 @@
 """The runbooks that secure a cluster, and create, replace or remove its secrets."""
 
+from concurrent.futures import ThreadPoolExecutor, wait
 from typing import Any
 
 from mistakes.runbook import Runbook, Words
@@ -110,17 +111,32 @@ class EncryptionKey(Runbook):
         rings = self.cluster.must("GET", "/v1/operator/keyring").json()
         return {key for ring in rings for key in ring["Keys"]}
 
+    def remains(self) -> str | None:
+        return "key-rotation" if len(self.keys()) > 1 else None
+
     def verify(self) -> None:
         self.cluster.wait(lambda: len(self.keys()) == 1, "several keys stay installed", "access")
         (new,) = self.keys()
         self.expect(new != self.site.encrypt_key, "access", "the key is the old one")
         self.site.encrypt_key = new
 
+    def twice(self) -> None:
+        """`doctor` must not report a rotation that is making progress."""
+        names: set[str] = set()
+        with ThreadPoolExecutor(1) as pool:
+            rotations = pool.submit(super().twice)
+            while wait([rotations], timeout=1).not_done:
+                names.update(one.name for one in self.run.diagnosis.findings())
+            rotations.result()
+        self.expect("key_rotation_unfinished" not in names, "diagnosis", "a false alarm")
+
     def everywhere(self) -> None:
-        """Each command may leave its own new key. One more rotation must remove them all."""
-        if any(one.code == 0 for one in self.attempt_on(self.cluster.servers)):
+        """Each command may leave its own new key."""
+        has_rotated = any(one.code == 0 for one in self.attempt_on(self.cluster.servers))
+        if has_rotated:
             self.expect(self.site.encrypt_key not in self.keys(), "access", "the old key stays")
-        self.succeed(self.host, self.command(self.host))
+        if self.diagnose() or not has_rotated:
+            self.succeed(self.host, self.command(self.host))
         self.verify()
 
     def wrong_cluster(self) -> None:
@@ -133,8 +149,9 @@ class EncryptionKey(Runbook):
 
     def interrupted(self) -> None:
         """Only one attempt is stopped: each leaves a key that makes the next one slower."""
-        self.attempt(self.host, self.command(self.host), until=lambda: len(self.keys()) > 1)
-        self.succeed(self.host, self.command(self.host))
+        self.attempt(self.host, self.command(self.host), until=self.remains)
+        if self.diagnose():
+            self.succeed(self.host, self.command(self.host))
         self.verify()
 
 
