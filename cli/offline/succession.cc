@@ -209,10 +209,9 @@ std::optional<std::string> linked_tokens_warning(const daemon::ReadRows& source)
     const bool shares_tokens = key == nullptr ? !other.is_behind_hub : key->shares_tokens;
     if (other.name == own || daemon::is_gone(other) || !shares_tokens) continue;
     return fmt::format(
-        "If {0} is the primary, its tokens, policies and roles replace the newer ones of linked "
-        "datacenters, so deleted tokens may work again. To keep the newer ones, run `conclave "
-        "cluster move-primary -force {1}` in {1} BEFORE this server starts, and here without "
-        "-force after it (docs/operate/datacenters.md).",
+        "If {0} is the primary, global tokens that were deleted later work here again. To take "
+        "the newer ones of {1}, run `conclave cluster move-primary -force {1}` in {1} before this "
+        "server starts, and here without -force after it (docs/operate/datacenters.md).",
         own, other.name);
   }
   return std::nullopt;

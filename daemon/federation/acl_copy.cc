@@ -6,6 +6,7 @@
 #include "api/acl/built_in.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
+#include "daemon/federation/acl_succession.h"
 #include "daemon/request/authorization/grants.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/meta.h"
@@ -57,7 +58,8 @@ class AclCopyPlanner {
 
  private:
   bool is_copy(const auto& object) const {
-    return object.copied_from == source_.cluster_id || relatives_.contains(object.copied_from);
+    const std::string cluster = cluster_of_origin(object.copied_from);
+    return cluster == cluster_of_origin(source_.cluster_id) || relatives_.contains(cluster);
   }
 
   WriteAcl& command() {

@@ -18,7 +18,7 @@ inline constexpr const char* acl_export_path = "/v1/internal/acl-export";
 
 struct AclExport {
   std::string datacenter;
-  std::string cluster_id;
+  std::string cluster_id;  ///< The receiver makes an origin of it (acl_succession.h).
   bool is_primary = false;
   std::vector<api::AclPolicy> policies;
   std::vector<api::AclRole> roles;

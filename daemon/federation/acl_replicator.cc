@@ -1,10 +1,13 @@
 #include "daemon/federation/acl_replicator.h"
 
+#include <fmt/format.h>
 #include <algorithm>
 
 #include "api/http/target.h"
 #include "base/core/assert.h"
 #include "base/run/log.h"
+#include "daemon/federation/acl_succession.h"
+#include "daemon/federation/directory.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/meta.h"
 
@@ -54,6 +57,17 @@ void AclReplicator::cancel_fetch() {
   if (cancel_ != nullptr) std::exchange(cancel_, nullptr)->cancel();
 }
 
+Nanos AclReplicator::succeeded_at(const std::string& datacenter) const {
+  const api::Datacenter* known = find_datacenter(parts_.stored, datacenter);
+  std::uint64_t generation = known == nullptr ? 0 : known->generation;
+  // A link carries requests before its news is stored.
+  for (const auto& link : links_.all()) {
+    if (link->peer.datacenter == datacenter && !link->is_trial)
+      generation = std::max(generation, link->peer.generation);
+  }
+  return succession_time(generation);
+}
+
 Task<Result<AclExport>> AclReplicator::fetch(std::string datacenter, std::string* index) {
   api::Request request = api::make_request(api::Method::get, acl_export_path);
   request.set_header("x-consul-token", parts_.replication_token());
@@ -62,6 +76,7 @@ Task<Result<AclExport>> AclReplicator::fetch(std::string datacenter, std::string
     api::set_parameter(request, "index", *index);
     cancel = cancel_ = std::make_shared<api::CallCancel>();
   }
+  const Nanos succession = succeeded_at(datacenter);
   auto response =
       co_await links_.call(datacenter, std::move(request), parts_.options.server.name, cancel);
   if (response && index != nullptr) {
@@ -69,7 +84,14 @@ Task<Result<AclExport>> AclReplicator::fetch(std::string datacenter, std::string
     if (at != response->headers.end()) *index = at->value;
   }
   const auto body = co_await body_of(std::move(response), acl_export_bytes_max);
-  if (body) co_return api::decode_record<AclExport>(*body);
+  if (body) {
+    if (succession != succeeded_at(datacenter))
+      co_return fail(ErrorCode::unavailable, datacenter + " has just been replaced");
+    auto source = api::decode_record<AclExport>(*body);
+    if (source && read_meta(parts_.reader.open().rows()).feature_level >= acl_origin_level)
+      source->cluster_id = acl_origin(source->cluster_id, succession);
+    co_return source;
+  }
   const char* hint = body.error().code == ErrorCode::denied
                          ? " (this datacenter needs a link token of that one, or "
                            "acl.tokens.replication with acl:write)"
@@ -103,28 +125,52 @@ Task<JobResult> AclReplicator::copy_latest() {
   if (source == nullptr || (copied_ == source && local_index_ == local_index()))
     co_return JobResult();
   CONCLAVE_ASSERT_WHY(source->is_primary, "only the objects of a primary are replicated");
-  const Result<void> done = co_await copy(source);
+  // Once an origin is accepted, copies with an earlier one can only come from a local restore.
+  const bool is_accepted = copied_ != nullptr && copied_->cluster_id == source->cluster_id;
+  const Result<void> done = co_await copy(source, is_accepted);
   if (latest_ == nullptr) co_return JobResult();  // This server no longer follows that primary.
   if (!done || copied_ != source) note(done);
-  if (!done) co_return done;
+  // No backoff while copies are held: the successor's revocations must arrive at once.
+  if (!done) co_return done.error().code == ErrorCode::exists ? JobResult() : JobResult(done);
   copied_ = source;
   local_index_ = local_index();
   status_.index = source->index;
   co_return JobResult();
 }
 
-AclCopyPlan AclReplicator::plan(const AclExport& source) const {
+std::set<std::string> AclReplicator::relatives_of(const AclExport& source) const {
   std::set<std::string> relatives;
   for (const api::Datacenter& datacenter : parts_.stored.datacenters) {
     relatives.insert(datacenter.cluster_id);
   }
   if (source.cluster_id == parts_.cluster().id) relatives.insert("");  // See disown().
-  return plan_acl_copy(parts_.reader.open().rows(), source, relatives, parts_.clock.wall_now());
+  return relatives;
 }
 
-Task<Result<void>> AclReplicator::copy(std::shared_ptr<const AclExport> source) {
+AclCopyPlan AclReplicator::plan(const AclExport& source) const {
+  return plan_acl_copy(parts_.reader.open().rows(), source, relatives_of(source),
+                       parts_.clock.wall_now());
+}
+
+Task<Result<void>> AclReplicator::copy(std::shared_ptr<const AclExport> source,
+                                       bool accepts_older) {
+  // If this datacenter was rebuilt after the primary, its own copies come from a backup.
+  accepts_older |= succeeded_at(parts_.options.datacenter) > succeeded_at(source->datacenter);
   for (int round = 0; round < copy_rounds_max; ++round) {
-    std::vector<WriteAcl> commands = plan(*source).commands;
+    const auto held = accepts_older
+                          ? std::nullopt
+                          : plan_held_copy(parts_.reader.open().rows(), *source,
+                                           relatives_of(*source), parts_.clock.wall_now());
+    if (held && held->empty()) {
+      co_return fail(
+          ErrorCode::exists,
+          fmt::format(
+              "{0} was rebuilt, and may lack changes that {1} has copied. To keep them, run "
+              "`conclave cluster move-primary -force {1}` in {1}, and then without -force in {0}. "
+              "To discard them, run `conclave cluster move-primary -force {0}` in {0}",
+              source->datacenter, parts_.options.datacenter));
+    }
+    std::vector<WriteAcl> commands = held ? *held : plan(*source).commands;
     if (commands.empty()) co_return Result<void>();
     for (WriteAcl& body : commands) {
       CONCLAVE_CO_TRY_ASSIGN(const auto outcome, co_await parts_.replica.propose_as_leader(

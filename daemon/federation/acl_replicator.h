@@ -32,13 +32,17 @@ class AclReplicator {
   /// until they differ from those that had it, and sets it.
   Task<Result<AclExport>> fetch(std::string datacenter, std::string* index = nullptr);
   AclCopyPlan plan(const AclExport& source) const;
-  /// Returns when the copies are equal to `source`.
-  Task<Result<void>> copy(std::shared_ptr<const AclExport> source);
+  /// Returns when the copies are equal to `source`. Unless `accepts_older`, fails with
+  /// ErrorCode::exists if that is a rebuilt primary that would undo changes (acl_succession.h).
+  Task<Result<void>> copy(std::shared_ptr<const AclExport> source, bool accepts_older = false);
   /// On a primary that has just stepped down: its global objects are copies from now on, so that
   /// changes of them go to the new primary.
   Task<Result<void>> disown();
 
  private:
+  /// Unix time of that datacenter's last succession; 0 = there was none.
+  Nanos succeeded_at(const std::string& datacenter) const;
+  std::set<std::string> relatives_of(const AclExport& source) const;
   void cancel_fetch();
   Task<JobResult> fetch_latest(JobRun run);
   Task<JobResult> copy_latest();

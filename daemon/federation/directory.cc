@@ -99,6 +99,10 @@ std::uint64_t succession_of(std::uint64_t generation) {
   return generation >> join_bits << join_bits;
 }
 
+Nanos succession_time(std::uint64_t generation) {
+  return std::chrono::seconds(static_cast<std::uint32_t>(generation >> join_bits));
+}
+
 bool is_superseded(const api::Federation& federation, const LinkHello& peer) {
   const api::Datacenter* known = find_datacenter(federation, peer.datacenter);
   return known != nullptr && known->cluster_id == peer.cluster_id && !known->is_removed &&

@@ -32,6 +32,8 @@ api::Datacenter& own_entry(api::Federation& federation, const LinkHello& self);
 void begin_succession(api::Datacenter& own, Nanos now);
 /// The generation that the cluster had after its last succession; 0 = there was none.
 std::uint64_t succession_of(std::uint64_t generation);
+/// The Unix time of that succession, rounded down to seconds; 0 = there was none.
+Nanos succession_time(std::uint64_t generation);
 /// Whether `peer` belongs to a cluster that a successor has replaced.
 bool is_superseded(const api::Federation& federation, const LinkHello& peer);
 

@@ -234,8 +234,12 @@ Task<Result<void>> Federation::set_primary(api::PrimaryRequest request, bool is_
   if (source != parts_.options.datacenter) {
     auto objects = co_await replicator_.fetch(source);
     Result<void> done = objects ? Result<void>() : std::unexpected(objects.error());
-    if (done && is_promoted && !is_plan) {
-      done = co_await replicator_.copy(std::make_shared<const AclExport>(std::move(*objects)));
+    const bool accepts_older = !is_promoted && request.is_forced && source == parts_.primary();
+    if (done && (is_promoted || accepts_older) && !is_plan) {
+      done = co_await replicator_.copy(std::make_shared<const AclExport>(std::move(*objects)),
+                                       accepts_older);
+      // Held copies are what the new primary is meant to keep.
+      if (!done && done.error().code == ErrorCode::exists) done = {};
     }
     if (!done && !request.is_forced) {
       co_return fail(done.error().code, done.error().message + "; -force goes on without them");

@@ -118,6 +118,8 @@ class Succession(unittest.TestCase):
         with connect(server.zookeeper_address) as client:
             client.auth("digest", "solr:secret")
             client.create("/after")
+        # The backup lacked nothing, so the secondary follows without an operator.
+        self.soon(lambda: "ACL objects" not in self.problems(other), "dc2 does not follow", other)
         self.wait_for_shipment(successor)
 
         second = successor.add("second")
@@ -126,7 +128,9 @@ class Succession(unittest.TestCase):
         second.start(wait=False)
         self.soon(second.known_leader, "no other server can join", successor)
 
-    def test_a_primary_gets_a_revocation_that_only_a_secondary_knows(self):
+    def rebuild_behind_the_secondary(self):
+        """Returns the successor, a token deleted and one created after its snapshot, and the
+        commands that the secondary advises."""
         lost, other = self.lost, self.other
         for cluster in (lost, other):
             cluster.secure()
@@ -135,6 +139,7 @@ class Succession(unittest.TestCase):
         other.wait_for(own, token=token["SecretID"])
         snapshot = str(self.scratch / "saved.snap")
         lost.operate("snapshot", "save", snapshot)
+        newer = lost.new_token("newer", 'operator = "read"')
         lost.must("DELETE", f"/v1/acl/token/{token['AccessorID']}")
         other.wait_for(own, status=403, token=token["SecretID"])
         lost.members[0].kill()
@@ -143,14 +148,40 @@ class Succession(unittest.TestCase):
         done = server.run("operator", "rebuild", "-data-dir", server.data_dir, "-snapshot",
                           snapshot, "-seal-key", f"{lost.members[0].data_dir}/seal.key")
         self.assertEqual(done.returncode, 0, done.stderr)
-        other.operate(*re.search(r"`conclave (cluster move-primary .*?)`", done.stdout)[1].split())
+        time.sleep(1)  # The time of a succession is known only to the second.
+        other.members[0].stop()
         self.start(successor)
+        self.start(other)
         successor.wait_for(own, token=token["SecretID"])
-        successor.wait_for("/v1/status/leader?dc=dc2")
-        other.wait_for("/v1/status/leader?dc=dc1")
-        successor.operate("cluster", "move-primary", "dc2")
-        successor.wait_for(own, status=403, token=token["SecretID"])
+        fresh = successor.must("PUT", "/v1/acl/token", {}).json()
+        other.wait_for(own, token=fresh["SecretID"])
         self.assertEqual(other.call("GET", own, token=token["SecretID"]).status, 403)
+        successor.must("DELETE", f"/v1/acl/token/{fresh['AccessorID']}")
+        other.wait_for(own, status=403, token=fresh["SecretID"])
+        successor.wait_for("/v1/status/leader?dc=dc2")
+        advice = self.soon(lambda: re.search(r"was rebuilt.*?`conclave (.*?)`.*?`conclave (.*?)`",
+                                             self.problems(other)), "no command is named", other)
+        return successor, token["SecretID"], newer["SecretID"], advice.groups()
+
+    def test_a_primary_gets_a_revocation_that_only_a_secondary_knows(self):
+        successor, deleted, newer, (keep, _) = self.rebuild_behind_the_secondary()
+        self.other.operate(*keep.split())
+        successor.operate("cluster", "move-primary", "dc2")
+        for cluster in (successor, self.other):
+            cluster.wait_for("/v1/acl/token/self", status=403, token=deleted)
+            cluster.wait_for("/v1/acl/token/self", token=newer)
+
+    def test_a_revocation_is_undone_by_force_or_by_a_restore(self):
+        successor, deleted, newer, (_, discard) = self.rebuild_behind_the_secondary()
+        other, own = self.other, "/v1/acl/token/self"
+        successor.operate(*discard.split())
+        other.wait_for(own, token=deleted)
+        other.wait_for(own, status=403, token=newer)
+        accessor = successor.must("GET", own, token=deleted).json()["AccessorID"]
+        successor.must("DELETE", f"/v1/acl/token/{accessor}")
+        other.wait_for(own, status=403, token=deleted)
+        successor.operate("snapshot", "restore", str(self.scratch / "saved.snap"))
+        other.wait_for(own, token=deleted)
 
     def test_a_recovered_disk_takes_over_only_when_it_is_confirmed(self):
         original, other = self.lost, self.other

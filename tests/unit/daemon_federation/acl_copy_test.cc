@@ -2,6 +2,7 @@
 
 #include "daemon/federation/acl_copy.h"
 
+#include "daemon/federation/acl_succession.h"
 #include "daemon/tables/acl.h"
 #include "tests/unit/daemon_federation/two_states.h"
 
@@ -45,6 +46,41 @@ TEST_F(AclCopy, global_tokens_arrive_as_hashes_and_go_with_their_originals) {
   at_source([&] { run(WriteAcl{.removed = {{AclKind::token, "global"}}}); });
   copy();
   EXPECT_FALSE(find_acl_token_by_secret(rows, "a"));
+}
+
+TEST_F(AclCopy, a_successor_is_followed_only_where_it_undoes_nothing) {
+  struct Case {
+    std::vector<int> tokens;  ///< Times of creation. The copies have 10 and 30.
+    int succeeded_at;
+    std::string expected;
+  };
+  const auto objects_of = [](const std::vector<int>& tokens, int succeeded_at) {
+    AclExport objects;
+    objects.cluster_id = acl_origin("id-dc1", std::chrono::seconds(succeeded_at));
+    for (const int at : tokens) {
+      const std::string id = std::to_string(at);
+      objects.tokens.push_back({.accessor_id = id, .secret_hash = {hash_of_secret(id)}});
+      objects.tokens.back().created_at = std::chrono::seconds(at);
+    }
+    return objects;
+  };
+  ASSERT_TRUE(run(plan_acl_copy(rows, objects_of({10, 30}, 5), {}, {}).commands.at(0)).done);
+  for (const Case& one : std::vector<Case>{{{10, 30}, 50, "follows"},
+                                           {{30, 60}, 50, "follows"},
+                                           {{20}, 5, "follows"},
+                                           {{10}, 50, "holds"},
+                                           {{10, 20, 30}, 50, "holds"},
+                                           {{10, 50}, 50, "holds"},
+                                           {{20, 30, 60}, 50, "holds +60 -10"}}) {
+    const auto held = plan_held_copy(rows, objects_of(one.tokens, one.succeeded_at), {}, {});
+    std::string found = held ? "holds" : "follows";
+    for (const WriteAcl& command : held.value_or(std::vector<WriteAcl>())) {
+      for (const auto& put : command.objects)
+        found += " +" + std::get<api::AclToken>(put).accessor_id;
+      for (const AclRemoval& removal : command.removed) found += " -" + removal.id;
+    }
+    EXPECT_EQ(found, one.expected) << testing::PrintToString(one.tokens);
+  }
 }
 
 TEST_F(AclCopy, what_was_here_before_stays_as_local) {
