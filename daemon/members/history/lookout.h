@@ -19,7 +19,7 @@ struct Asker {
   std::string node_id = {};  ///< This and the name must match the certificate, if there is one.
   std::string name = {};
   NodeTls tls = {};
-  std::string address = {};  ///< A successor's RPC address, at which the other server asks back.
+  std::string address = {};  ///< A server's RPC address, at which the other server asks back.
 };
 
 /// An address that takes longer to connect is silent.

@@ -86,7 +86,8 @@ Task<Sightings> ServerPart::look_at(std::vector<std::string> addresses) {
                       .node_id = identity_.node_id,
                       .name = config_.node_name,
                       .tls = node_tls()};
-  if (log_identity_.recovery_epoch > 0)
+  // Servers that have joined a successor learn of the original only from its inquiry.
+  if (!cluster_id().empty())
     asker.address = join_host_port(identity_.address, config_.ports.server);
   // Until a rebuilt server leads, its certificate has the name of its host.
   const auto credentials = load_node_credentials(identity_.data_dir).value_or(NodeCredentials{});

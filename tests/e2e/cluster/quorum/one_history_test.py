@@ -113,6 +113,29 @@ class OneHistory(unittest.TestCase):
         self.becomes(lambda: second.get("/v1/kv/who?stale").status >= 500, "it serves stale reads")
         self.serves(first)
 
+    def test_servers_that_have_joined_a_successor_give_way_with_it(self) -> None:
+        original = self.add("original", "-bootstrap").start()
+        (rebuilt,) = self.successors(original, "rebuilt")
+        self.serves(original.start())
+        rebuilt.arguments = [FORCE]
+        self.serves(rebuilt.start(wait=False))
+        servers = [rebuilt, *(self.add(name, FORCE, *joining(rebuilt)).start() for name in "ab")]
+
+        def voters(server: Server) -> int:
+            answer = server.get("/v1/operator/raft/configuration?stale")
+            listed = answer.json()["Servers"] if answer.status == 200 else []
+            return sum(one["Voter"] for one in listed)
+        self.becomes(lambda: all(voters(one) == 3 for one in servers), "it does not grow")
+        for server in (*servers, original):
+            server.stop()
+        self.serves(original.start())
+        for server in reversed(servers):
+            server.arguments = []
+            server.start(wait=False)
+        for server in servers:
+            self.stays_out(server, "leads the original cluster")
+        self.serves(original)
+
     def test_a_server_that_is_about_to_restart_obeys_sigterm(self) -> None:
         first, second = self.successors(self.add("lost", "-bootstrap").start(), "a", "b")
         for server in (first, second):
