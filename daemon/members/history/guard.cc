@@ -15,8 +15,6 @@ namespace {
 
 constexpr Nanos waiting_look_period = std::chrono::seconds(3);
 constexpr Nanos serving_look_period = std::chrono::seconds(10);
-/// A longer time without a leader is a pause in the uptime.
-constexpr Nanos leaderless_max = std::chrono::seconds(10);
 /// HistoryNote::is_forced ends after this long without a rival.
 constexpr Nanos override_lifetime = std::chrono::minutes(1);
 
@@ -68,15 +66,11 @@ void HistoryGuard::tick() {
   const LeaderInfo leader = parts_.replica.leader();
   if (job_ == nullptr || (!leader.is_leader && leader.leader_address.empty())) return;
   if (!leader.is_leader) last_other_leader_ = leader.leader_address;
-  const Nanos now = parts_.clock.boot_now();
-  const bool was_interrupted = now - std::exchange(leader_seen_, now) > leaderless_max;
-  const Nanos wall = parts_.clock.wall_now();
-  if (serving_since_ == Nanos{} || was_interrupted) {
-    serving_since_ = wall;
+  if (serving_.note_leader(parts_.clock.boot_now(), parts_.clock.wall_now())) {
     lacks_uptime_ = true;
     job_->wake();
   }
-  uptime_.add({serving_since_, std::max(wall, serving_since_)});
+  uptime_.add(serving_.span);
 }
 
 std::string HistoryGuard::obstacle() const {
@@ -87,6 +81,28 @@ std::unexpected<Error> HistoryGuard::refusal() const {
   return fail(ErrorCode::unavailable,
               parts_.card().node.node + " serves nothing: " +
                   (obstacle_.empty() ? "it still looks for a living cluster" : obstacle_));
+}
+
+std::vector<ForeignServer> HistoryGuard::rivals() const {
+  std::vector<ForeignServer> all = rivals_;
+  for (const ForeignServer& one : refusing_) {
+    if (!has_server_at(parts_.raft.configuration(), one.address)) all.push_back(one);
+  }
+  return all;
+}
+
+void HistoryGuard::note_refusals(const std::vector<Sighting>& sightings) {
+  refusing_.clear();
+  for (const Sighting& one : sightings) {
+    if (one.kind != Sighting::Kind::refusal || one.is_transient ||
+        std::ranges::count(note_.former_servers, one.where) == 0)
+      continue;
+    refusing_.push_back(
+        {one.where,
+         "a server from before the rebuild seems to run, and cannot be told to give way: " +
+             describe({}, one),
+         parts_.clock.wall_now()});
+  }
 }
 
 ClusterHistory HistoryGuard::own_history() const {
@@ -302,6 +318,7 @@ Task<Verdict> HistoryGuard::look_for_rivals() {
   const bool knows_uptime = merge_uptimes(sightings);
   if (knows_uptime) lacks_uptime_ = false;
   tick();
+  note_refusals(sightings);
   rivals_.clear();
   if (!raft::is_voter(configuration, {parts_.card().node.id})) co_return Verdict{};
   ClusterHistory self = own_history();

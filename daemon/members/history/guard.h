@@ -31,8 +31,8 @@ class HistoryGuard {
   std::string obstacle() const;
   /// The answer to other nodes while it holds back.
   std::unexpected<Error> refusal() const;
-  /// The leaders of other histories that run beside this one.
-  const std::vector<ForeignServer>& rivals() const { return rivals_; }
+  /// The leaders of other histories that run beside this one, and former servers that refuse it.
+  std::vector<ForeignServer> rivals() const;
 
   /// False if a bootstrap needs no check_bootstrap().
   bool has_places_to_look() const;
@@ -49,6 +49,7 @@ class HistoryGuard {
   std::vector<std::string> places() const;
   Task<std::vector<Sighting>> look();
   void add_earlier_signs(std::vector<Sighting>& sightings);
+  void note_refusals(const std::vector<Sighting>& sightings);
   Task<Verdict> judge_beginning();
   Task<JobResult> run();
   Task<JobResult> try_to_begin();
@@ -69,6 +70,8 @@ class HistoryGuard {
   std::string obstacle_;
   std::string last_other_leader_;  ///< It may have left, and not have stepped down yet.
   std::vector<ForeignServer> rivals_;
+  /// These nodes are not authenticated, so they are reported and decide nothing.
+  std::vector<ForeignServer> refusing_;
   std::map<std::string, Nanos> askers_;  ///< Boot time of the last inquiry, by address.
   std::set<std::string> harmless_;       ///< Addresses at which a serving history need not look.
   std::map<std::string, Sighting> lasting_signs_;    ///< By place.
@@ -77,9 +80,8 @@ class HistoryGuard {
   Uptime saved_uptime_;
   bool is_saving_ = false;
   bool lacks_uptime_ = false;  ///< The other servers may have served without this one.
-  Nanos serving_since_{};      ///< Unix time.
-  Nanos leader_seen_{};        ///< Boot time, like the next.
-  Nanos rival_seen_{};
+  ServingSpan serving_;
+  Nanos rival_seen_{};  ///< Boot time.
 };
 
 }  // namespace conclave::daemon

@@ -71,11 +71,21 @@ bool must_give_way(const ClusterHistory& self, const ClusterHistory& rival) {
   const Nanos began = self.uptime.spans.front().from;
   const Nanos rival_began = rival.uptime.spans.front().from;
   const bool is_elder = began == rival_began ? wins_tie(self, rival) : began < rival_began;
-  return is_elder ? !elder_goes_on(self.uptime, rival.uptime)
-                  : elder_goes_on(rival.uptime, self.uptime);
+  const Uptime& elder = is_elder ? self.uptime : rival.uptime;
+  const Uptime& younger = is_elder ? rival.uptime : self.uptime;
+  if (elder.spans.back().until < younger.spans.front().from) return false;
+  return is_elder != elder_goes_on(elder, younger);
 }
 
 }  // namespace
+
+bool ServingSpan::note_leader(Nanos boot, Nanos wall) {
+  const bool is_new = boot - std::exchange(noted_at, boot) > gap_max ||
+                      std::chrono::abs(wall - span.until) > gap_max;
+  if (is_new) span.from = wall;
+  span.until = std::max(wall, span.from);
+  return is_new;
+}
 
 Sighting Sighting::in_backups(std::string destination, std::string what) {
   return {.kind = Kind::backups, .where = std::move(destination), .detail = std::move(what)};

@@ -70,6 +70,19 @@ struct Verdict {
 /// wait, one may begin. Another cluster or datacenter is a sign only before a bootstrap.
 Verdict judge_new_history(const ClusterHistory& self, std::span<const Sighting> sightings);
 
+/// The latest span of a server's uptime.
+struct ServingSpan {
+  /// A longer time without a leader is a pause. So is a larger step of the wall clock, which is the
+  /// only trace of the time for which a VM was suspended.
+  static constexpr Nanos gap_max = std::chrono::seconds(10);
+
+  UptimeSpan span = {};
+  Nanos noted_at{};  ///< Boot time.
+
+  /// Returns whether a new span begins.
+  bool note_leader(Nanos boot, Nanos wall);
+};
+
 /// For a history that served when the other began. It covers restarts.
 inline constexpr Nanos history_head_start = std::chrono::minutes(15);
 /// Limits the weight of the distant past.
@@ -81,7 +94,8 @@ bool is_rival(const ClusterHistory& self, const Sighting& other);
 
 /// Whether a voter of `self` may go on. Of two histories, the one goes on that has served *alone*
 /// for longer since the younger began. Time in which both serve does not count, so both reach the
-/// same verdict, whenever they ask and whatever their clocks show.
+/// same verdict, whenever they ask and whatever their clocks show. There is none while the elder's
+/// clock is before the younger's beginning: its correction may reveal a pause.
 Verdict judge_running_history(const ClusterHistory& self, std::span<const Sighting> sightings);
 
 /// The clause for Verdict::reason.

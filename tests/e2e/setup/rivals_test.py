@@ -43,6 +43,23 @@ class Rivals(unittest.TestCase):
         gives_way(second)
         first.cli("kv", "put", "who", "first")
 
+    def test_a_successor_with_a_new_ca_reports_the_original_and_goes_on(self) -> None:
+        first, second = BareHost(self), BareHost(self)
+        first.configure(QUICK_VOTES)
+        first.set_up("init")
+        rebuild(second, f"-from={first.dir}/backups")
+        start(second)
+
+        def is_critical() -> bool:
+            return any(line.startswith("! ") and f"one cluster with {first.ip}:" in line
+                       for line in second.run("doctor")[1].splitlines())
+        self.assertFalse(is_critical())
+        start(first)
+        eventually(is_critical, "doctor does not tell")
+        second.cli("kv", "put", "who", "second")
+        first.stop()
+        eventually(lambda: not is_critical(), "the problem stays")
+
 
 if __name__ == "__main__":
     enter_own_network()

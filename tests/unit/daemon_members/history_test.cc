@@ -184,6 +184,24 @@ TEST(RunningHistory, only_the_leader_of_another_history_ends_one) {
   EXPECT_FALSE(ends(successor, leader(low, 1, 2h))) << "its own leader is leaving";
 }
 
+TEST(RunningHistory, a_resumed_vm_gives_way_once_its_clock_is_set) {
+  const Sighting production = leader(low, 1, 5h, "a");
+  Sighting resumed = leader(0, 1, 0s);
+  resumed.history.uptime = {};
+  ServingSpan serving;
+  const auto tick = [&](Nanos boot, Nanos wall) {
+    serving.note_leader(boot, wall);
+    resumed.history.uptime.add(serving.span);
+  };
+  tick(1s, 990h);
+  tick(2s, 990h + 1s);
+  EXPECT_EQ(resumed.history.uptime.spans.size(), 1U);
+  EXPECT_FALSE(ends(production, resumed));
+  tick(3s, 1000h);
+  EXPECT_FALSE(ends(production, resumed));
+  EXPECT_TRUE(ends(resumed, production));
+}
+
 TEST(UptimeSpans, many_restarts_do_not_hide_a_long_pause) {
   Uptime uptime{{{1h, 2h}}};
   for (auto start = 100h; start < 300h; ++start) uptime.add({start, start + 59min});
