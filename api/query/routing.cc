@@ -26,7 +26,132 @@ std::optional<std::string> canonical_ip(std::string_view address) {
                      text.size());
 }
 
+/// The part of the decision that does not depend on the other candidates.
+Traffic traffic_of(const Candidate& one, Way way, bool all_fail) {
+  if (!one.is_selected) return Traffic::not_selected;
+  if (one.health == Health::maintenance) return Traffic::maintenance;
+  if (one.health == Health::critical && !(all_fail && one.allows_panic)) return Traffic::critical;
+  if (one.weight <= 0 && way == Way::xds) return Traffic::zero_weight;
+  if (!one.has_port) return Traffic::no_port;
+  if (!one.has_address && way != Way::dns) return Traffic::no_address;
+  return Traffic::served;
+}
+
+bool is_served(const Candidate& one) { return one.traffic == Traffic::served; }
+
+void prefer_passing(std::span<Candidate> candidates) {
+  const auto passes = [](const Candidate& one) {
+    return is_served(one) && one.health == Health::passing;
+  };
+  if (std::ranges::none_of(candidates, passes)) return;
+  for (Candidate& one : candidates) {
+    if (is_served(one) && !passes(one)) one.traffic = Traffic::warning;
+  }
+}
+
+/// Counts the usable instances of each zone. Real services have few zones, so the search is linear,
+/// and further zones are not counted.
+class ZoneCounts {
+ public:
+  /// Returns the zone's new count.
+  std::size_t add(std::string_view zone) {
+    for (auto& [name, count] : zones_) {
+      if (count == 0) name = zone;
+      if (name == zone || equal_ignoring_case(name, zone)) return ++count;
+    }
+    return 0;
+  }
+
+ private:
+  static constexpr std::size_t zones_max = 32;
+  std::array<std::pair<std::string_view, std::size_t>, zones_max> zones_{};
+};
+
+void count_zones(std::span<const Candidate> candidates, std::string_view zone, Routing& routing) {
+  ZoneCounts others;
+  for (const Candidate& one : candidates) {
+    if (!one.is_selected || !one.has_port || one.zone.empty()) continue;
+    const bool is_usable =
+        is_served(one) && one.health < Health::critical && one.weight > 0 && one.has_address;
+    if (equal_ignoring_case(one.zone, zone)) {
+      ++routing.registered;
+      if (is_usable) ++routing.usable;
+    } else if (is_usable) {
+      routing.usable_elsewhere = std::max(routing.usable_elsewhere, others.add(one.zone));
+    }
+  }
+}
+
 }  // namespace
+
+Health health_of(std::string_view check_id, std::string_view status) {
+  if (status == "passing") return Health::passing;
+  if (status != "critical") return Health::warning;
+  const bool is_maintenance =
+      check_id == "_node_maintenance" || check_id.starts_with("_service_maintenance:");
+  return is_maintenance ? Health::maintenance : Health::critical;
+}
+
+Health health_of(std::span<const HealthCheck> checks) {
+  Health worst = Health::passing;
+  for (const HealthCheck& check : checks) {
+    worst = std::max(worst, health_of(check.check_id, check.status));
+  }
+  return worst;
+}
+
+bool allows_panic(const NodeService& service) {
+  const auto found = service.meta.find(std::string(panic_key));
+  return found != service.meta.end() && equal_ignoring_case(found->second, "true");
+}
+
+Candidate candidate_of(std::string_view node_address, const NodeService& service, Health health,
+                       const Demand& demand) {
+  const auto is_tag = [&](const std::string& tag) { return equal_ignoring_case(tag, demand.tag); };
+  const bool is_xds = demand.way == Way::xds;
+  return {.health = health,
+          .weight = health == Health::warning ? service.weights.warning : service.weights.passing,
+          .zone = service.locality ? std::string_view(service.locality->zone) : "",
+          .allows_panic = allows_panic(service),
+          .is_selected = demand.tag.empty() || std::ranges::any_of(service.tags, is_tag),
+          .has_port = (!is_xds && demand.port.empty()) || port_named(service, demand.port),
+          .has_address = !is_xds || instance_ip(node_address, service)};
+}
+
+std::vector<Candidate> candidates_of(std::span<const ServiceEntry> instances,
+                                     const Demand& demand) {
+  std::vector<Candidate> candidates;
+  candidates.reserve(instances.size());
+  for (const ServiceEntry& one : instances) {
+    candidates.push_back(
+        candidate_of(one.node.address, one.service, health_of(one.checks), demand));
+  }
+  return candidates;
+}
+
+Routing route(std::span<Candidate> candidates, const Demand& demand) {
+  const bool all_fail = std::ranges::all_of(
+      candidates, [](const Candidate& one) { return one.health >= Health::critical; });
+  for (Candidate& one : candidates) one.traffic = traffic_of(one, demand.way, all_fail);
+  if (demand.way == Way::pick) prefer_passing(candidates);
+  Routing routing{.is_panic = all_fail && std::ranges::any_of(candidates, is_served)};
+  if (demand.zone.empty()) return routing;
+  count_zones(candidates, demand.zone, routing);
+  routing.stays_in_zone =
+      routing.usable > 0 &&
+      2 * routing.usable >= std::max(routing.registered, routing.usable_elsewhere);
+  if (!routing.stays_in_zone) return routing;
+  for (Candidate& one : candidates) {
+    if (is_served(one) && !equal_ignoring_case(one.zone, demand.zone)) {
+      one.traffic = Traffic::other_zone;
+    }
+  }
+  return routing;
+}
+
+std::optional<std::string> instance_ip(std::string_view node_address, const NodeService& service) {
+  return canonical_ip(service.address.empty() ? node_address : service.address);
+}
 
 std::optional<std::uint16_t> port_named(const NodeService& service, std::string_view name) {
   std::int64_t port = service.port;

@@ -1,18 +1,94 @@
 #pragma once
 
-/// Which instances of a service get traffic, and at which address. DNS, `pick`, xDS and `why`
-/// share these rules.
+/// Which instances of a service get traffic. route() decides that for DNS, `pick`, xDS, `why` and
+/// the web interface. Pure.
 
 #include <cstddef>
 #include <cstdint>
 #include <expected>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "api/model/catalog.h"
 
 namespace conclave::api {
+
+/// From best to worst. An instance has the worst health of its own and its node's checks.
+enum class Health : std::uint8_t { passing, warning, critical, maintenance };
+
+Health health_of(std::string_view check_id, std::string_view status);
+Health health_of(std::span<const HealthCheck> checks);
+
+/// An instance whose Meta has this key with the value "true" is served although it is critical,
+/// while all instances of its service are critical or in maintenance.
+inline constexpr std::string_view panic_key = "panic-mode";
+bool allows_panic(const NodeService& service);
+
+/// How a client finds a service.
+enum class Way : std::uint8_t {
+  dns,   ///< Also lists instances without a weight or a usable address, as Consul does.
+  pick,  ///< Takes an instance with a warning only if none passes.
+  xds,   ///< Needs an IP address, a port and a weight.
+};
+
+/// What a client asks for. "" = any. Names are compared without case.
+struct Demand {
+  Way way = Way::dns;
+  std::string_view tag = {};
+  std::string_view port = {};  ///< The name of a port.
+  std::string_view zone = {};  ///< The zone to prefer.
+};
+
+/// Whether an instance gets the client's traffic, or else why not.
+enum class Traffic : std::uint8_t {
+  served,
+  other_zone,  ///< It is usable, but the client stays in its own zone.
+  not_selected,
+  maintenance,
+  critical,
+  warning,
+  zero_weight,
+  no_port,
+  no_address,
+};
+
+/// An instance as route() sees it.
+struct Candidate {
+  Health health = Health::passing;
+  std::int64_t weight = 1;  ///< That of its status. A critical instance has its passing weight.
+  std::string_view zone = {};
+  bool allows_panic = false;
+  bool is_selected = true;            ///< It has the client's tag, and passes its filters.
+  bool has_port = true;               ///< It has the port that the client needs, if any.
+  bool has_address = true;            ///< The client can use its address.
+  Traffic traffic = Traffic::served;  ///< Set by route().
+};
+
+/// The results refer to the zones of their arguments.
+Candidate candidate_of(std::string_view node_address, const NodeService& service, Health health,
+                       const Demand& demand);
+std::vector<Candidate> candidates_of(std::span<const ServiceEntry> instances, const Demand& demand);
+
+struct Routing {
+  bool is_panic = false;  ///< Critical instances are served, and zones are ignored.
+  bool stays_in_zone = false;
+  std::size_t registered = 0;        ///< Selected instances in the client's zone.
+  std::size_t usable = 0;            ///< Those of them that can take traffic.
+  std::size_t usable_elsewhere = 0;  ///< The most that one other zone has.
+};
+
+/// Sets the `traffic` of each candidate. Panic mode needs all instances of the service, also those
+/// that are not selected.
+///
+/// A client stays in its zone while `usable` is at least half of both `registered` and
+/// `usable_elsewhere`. The second comparison notices instances that deregistered when they failed.
+Routing route(std::span<Candidate> candidates, const Demand& demand);
+
+/// The instance's address in canonical form, without brackets. nullopt if it is no IP address.
+std::optional<std::string> instance_ip(std::string_view node_address, const NodeService& service);
 
 /// The instance's port of that name, compared without case; "" = its default port. nullopt if it
 /// has none.
