@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <csignal>
 #include <sstream>
+#include <tuple>
 
 #include "base/core/text.h"
 #include "base/run/file.h"
@@ -73,7 +74,15 @@ Result<void> TemporaryAgent::start(const Invocation& call, const Options& option
   CONCLAVE_TRY_ASSIGN(const Descriptor log,
                       open_file(log_, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW));
   const pid_t parent = ::getpid();
+  // Until exec, a handler inherited from the caller would swallow the SIGTERM of stop().
+  sigset_t terminate;
+  sigset_t mask;
+  sigemptyset(&terminate);
+  sigaddset(&terminate, SIGTERM);
+  ::pthread_sigmask(SIG_BLOCK, &terminate, &mask);
   pid_ = ::fork();
+  if (pid_ == 0) std::ignore = std::signal(SIGTERM, SIG_DFL);
+  ::pthread_sigmask(SIG_SETMASK, &mask, nullptr);
   if (pid_ < 0) return fail_errno("start", words.front(), errno);
   if (pid_ > 0) return {};
   if (prepare_child(options, log.get(), parent)) {

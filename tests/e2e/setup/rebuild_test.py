@@ -1,5 +1,6 @@
 """`operator rebuild` on bare hosts, for a cluster that `cluster init` has made."""
 
+import glob
 import json
 import os
 import re
@@ -66,6 +67,19 @@ class Rebuild(unittest.TestCase):
             self.assertEqual(os.listdir(scratch), [])
         self.assertRegex(drilled, r"(?s)CA's key is missing.*has passed.* keys \(1\)")
 
+    def check_an_interrupted_drill_ends_and_cleans_up(self) -> None:
+        """The signal comes before the copy starts, so the drill stops the copy at once."""
+        with tempfile.TemporaryDirectory() as scratch:
+            drill = subprocess.Popen([binary(), "operator", "rebuild", "-drill", self.source],
+                                     env=os.environ | {"TMPDIR": scratch},
+                                     stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+            self.addCleanup(drill.kill)
+            while drill.poll() is None and not glob.glob(f"{scratch}/conclave-drill-*"):
+                time.sleep(0.001)
+            drill.terminate()
+            drill.wait(60)
+            self.assertEqual(os.listdir(scratch), [])
+
     def check_growing_backups_stop_a_host_without_a_route(self) -> None:
         self.first.cli("backup", "now")
         words = ["unshare", "--net", binary(), "operator", "rebuild", self.source,
@@ -80,6 +94,7 @@ class Rebuild(unittest.TestCase):
 
     def test_the_default_backups_are_enough_for_a_fresh_host(self) -> None:
         self.check_nothing_begins_beside_the_original()
+        self.check_an_interrupted_drill_ends_and_cleans_up()
         self.check_growing_backups_stop_a_host_without_a_route()
         self.first.stop()
         second = BareHost(self)
