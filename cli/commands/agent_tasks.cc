@@ -33,7 +33,9 @@ Task<Result<api::ClientResponse>> AgentTasks::call(std::string method, std::stri
 }
 
 Task<Result<api::ClientResponse>> AgentTasks::send(api::ClientRequest request) {
-  auto response = co_await terminal_.http_task(loop_, std::move(request));
+  auto response = co_await terminal_.http_task(loop_, request);
+  while (client_.renew_token(request, response))
+    response = co_await terminal_.http_task(loop_, request);
   if (!response) co_return std::unexpected(no_response(client_.address(), response.error()));
   if (response->truncated) co_return fail(ErrorCode::too_large, "the response is too large");
   const int status = response->status;

@@ -7,8 +7,8 @@
 #include <cctype>
 #include <chrono>
 #include <climits>
+#include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <memory>
 #include <ostream>
 #include <utility>
@@ -80,20 +80,27 @@ Result<TlsOptions> read_tls_options(const ParsedFlags& flags, const Terminal& te
   return options;
 }
 
+Result<std::string> read_token_file(const std::string& path) {
+  std::ifstream in(path);
+  std::string text;
+  // Unlike a stream iterator, get() throws no exception after a read error.
+  for (char c = 0; in.get(c);) text += c;
+  if (!in.eof()) return fail(ErrorCode::io, "cannot read the token file " + path);
+  return std::string(trim_spaces(api::without_byte_order_mark(text)));
+}
+
 /// In this order: -token-file, -token, CONSUL_HTTP_TOKEN_FILE, CONSUL_HTTP_TOKEN.
-Result<std::string> read_token(const ParsedFlags& flags, const Terminal& terminal) {
+Result<void> read_token(const ParsedFlags& flags, const Terminal& terminal,
+                        ClientOptions& options) {
   std::string file = flags.text("token-file");
-  std::string token = flags.text("token");
-  if (file.empty() && !token.empty()) return token;
-  if (file.empty()) file = variable(terminal, "HTTP_TOKEN_FILE").value_or("");
-  if (file.empty()) return variable(terminal, "HTTP_TOKEN").value_or("");
-  std::ifstream in(file);
-  if (!in) return fail(ErrorCode::io, "cannot read the token file " + file);
-  const std::string text(std::istreambuf_iterator<char>(in), {});
-  const std::string_view secret = trim_spaces(api::without_byte_order_mark(text));
-  const bool is_of_variable = !flags.value("token-file");
-  if (secret.empty() && is_of_variable) return variable(terminal, "HTTP_TOKEN").value_or("");
-  return std::string(secret);
+  if (file.empty() && flags.text("token").empty())
+    file = variable(terminal, "HTTP_TOKEN_FILE").value_or("");
+  options.token = setting(flags, terminal, "token", "HTTP_TOKEN");
+  if (file.empty()) return {};
+  CONCLAVE_TRY_ASSIGN(std::string secret, read_token_file(file));
+  if (!secret.empty() || flags.value("token-file")) options.token = std::move(secret);
+  options.token_file = std::make_shared<TokenFile>(std::move(file), options.token);
+  return {};
 }
 
 /// An empty value counts too: a script whose token variable is empty must not gain permissions.
@@ -122,6 +129,13 @@ std::string escape(std::string_view text, std::string_view also_plain) {
 
 }  // namespace
 
+std::string TokenFile::current() {
+  const std::scoped_lock lock(mutex_);
+  if (std::error_code error; !std::filesystem::is_regular_file(path_, error)) return last_;
+  if (auto token = read_token_file(path_); token && !token->empty()) last_ = std::move(*token);
+  return last_;
+}
+
 std::span<const FlagSpec> client_flags() {
   static const std::array<FlagSpec, 12> flags = {{
       {"http-addr", false, "address of the agent [127.0.0.1:8500], or CONSUL_HTTP_ADDR"},
@@ -147,7 +161,7 @@ Result<ClientOptions> read_client_options(const ParsedFlags& flags, const Termin
   CONCLAVE_TRY_ASSIGN(const bool ssl, switched(terminal, "HTTP_SSL", false));
   CONCLAVE_TRY_ASSIGN(options.base_url,
                       agent_url(setting(flags, terminal, "http-addr", "HTTP_ADDR"), ssl));
-  CONCLAVE_TRY_ASSIGN(options.token, read_token(flags, terminal));
+  CONCLAVE_TRY(read_token(flags, terminal, options));
   CONCLAVE_TRY_ASSIGN(options.tls, read_tls_options(flags, terminal));
   options.tls_server_name = setting(flags, terminal, "tls-server-name", "TLS_SERVER_NAME");
   options.basic_auth = variable(terminal, "HTTP_AUTH").value_or("");
@@ -177,8 +191,25 @@ Result<api::ClientResponse> AgentClient::transfer(const std::string& method,
 }
 
 ClientOptions AgentClient::current_options() const {
-  if (options_.admin_data_dir.empty()) return options_;
-  return with_admin_access(options_).value_or(options_);
+  ClientOptions options = options_;
+  if (options.token_file) options.token = options.token_file->current();
+  if (options.admin_data_dir.empty()) return options;
+  return with_admin_access(options).value_or(options);
+}
+
+std::string AgentClient::token_in_file() const {
+  return options_.token_file ? options_.token_file->current() : "";
+}
+
+bool AgentClient::renew_token(api::ClientRequest& request,
+                              const Result<api::ClientResponse>& response) const {
+  if (!response || response->status != 403) return false;
+  const std::string token = token_in_file();
+  for (auto& header : request.headers) {
+    if (header.name == "X-Consul-Token" && !token.empty())
+      return std::exchange(header.value, token) != token;
+  }
+  return false;
 }
 
 api::ClientRequest AgentClient::request(const std::string& method, const std::string& path,
@@ -214,8 +245,9 @@ api::ClientRequest AgentClient::request(const std::string& method, const std::st
 
 Result<api::ClientResponse> AgentClient::call(const std::string& method, const std::string& path,
                                               std::vector<Query> query, std::string body) const {
-  const api::ClientRequest sent = request(method, path, std::move(query), std::move(body));
+  api::ClientRequest sent = request(method, path, std::move(query), std::move(body));
   auto response = terminal_.http(sent);
+  if (renew_token(sent, response)) response = terminal_.http(sent);
   if (!response) return std::unexpected(no_response(sent.url, response.error()));
   if (response->truncated) {
     return fail(ErrorCode::too_large,

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,22 @@
 #include "cli/commands/terminal.h"
 
 namespace conclave::cli {
+
+/// A file whose token may be replaced while a command runs. Any thread.
+class TokenFile {
+ public:
+  TokenFile(std::string path, std::string token)
+      : path_(std::move(path)), last_(std::move(token)) {}
+
+  /// Reads the file. Returns the last token if the file is missing or empty, as during its
+  /// replacement, or if it is a pipe, which can be read only once.
+  std::string current();
+
+ private:
+  const std::string path_;
+  std::mutex mutex_;
+  std::string last_;
+};
 
 struct ClientOptions {
   std::string base_url;  ///< "http://127.0.0.1:8500", "https://…" or "unix:///path".
@@ -30,6 +47,7 @@ struct ClientOptions {
   /// A server's data directory, or "". While it has the admin token, AgentClient asks that server
   /// with it. The secret never appears in `token`, so no command can hand it to another program.
   std::string admin_data_dir = {};
+  std::shared_ptr<TokenFile> token_file = {};  ///< The source of `token`, or null.
 };
 
 /// The flags that read_client_options() reads.
@@ -77,6 +95,7 @@ class AgentClient {
   AgentClient without_token() const {
     AgentClient client(terminal_, current_options());
     client.options_.token.clear();
+    client.options_.token_file.reset();
     client.options_.admin_data_dir.clear();
     *client.is_quiet_ = true;
     return client;
@@ -86,6 +105,7 @@ class AgentClient {
   AgentClient with_token(std::string token) const {
     AgentClient client = *this;
     client.options_.token = std::move(token);
+    client.options_.token_file.reset();
     return client;
   }
   /// The same agent, asked about that datacenter.
@@ -105,6 +125,11 @@ class AgentClient {
   /// Where it is, without a password: "http://127.0.0.1:8500".
   std::string address() const;
   bool has_token() const { return !current_options().token.empty(); }
+  /// The token that the token file has now; "" without such a file.
+  std::string token_in_file() const;
+  /// Returns true if `request` was denied and the token file has changed since, as can happen to a
+  /// blocking query. The request then has the new token, and the caller sends it again.
+  bool renew_token(api::ClientRequest& request, const Result<api::ClientResponse>& response) const;
 
   struct Query {
     std::string name;
@@ -160,7 +185,7 @@ class AgentClient {
   Result<std::string> node_name_if_allowed() const;
 
  private:
-  /// Reads the admin token's files anew, because a long command can outlast a secret.
+  /// Reads the token's files anew, because a long command can outlast a secret.
   ClientOptions current_options() const;
 
   Terminal& terminal_;

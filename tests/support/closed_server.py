@@ -5,6 +5,8 @@ with ClosedServer() as server:
     server.get("/v1/kv/a", token=reader)      # the default is the management token
 """
 
+import pathlib
+
 from server_process import ServerProcess
 
 MANAGER = "c0ffee00-1111-4222-8333-444444444444"  # test-only secret
@@ -29,6 +31,12 @@ class ClosedServer(ServerProcess):
         if answer.status != 200:
             raise AssertionError(f"no {what}: {answer.text()}")
         return answer.json()
+
+    def rotate(self, file: pathlib.Path) -> None:
+        """Replaces the token in the file with an equal one, and revokes the old one."""
+        old = self.get("/v1/acl/token/self", token=file.read_text()).json()
+        file.write_text(self.make("token", Policies=old["Policies"])["SecretID"])
+        assert self.request("DELETE", f"/v1/acl/token/{old['AccessorID']}").status == 200
 
     def token(self, rules):
         """Creates a token with these rules and returns its secret."""

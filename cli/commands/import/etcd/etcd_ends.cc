@@ -33,6 +33,7 @@ Result<EtcdCredentials> credentials_of(Terminal& terminal, const ParsedFlags& fl
                               .tls = options.tls,
                               .flags = is_source ? "-from-user, -from-client-cert and -from-token"
                                                  : "-user, -client-cert and -token"};
+  if (!is_source) credentials.token_file = options.token_file;
   TlsOptions& tls = credentials.tls;
   tls.ca_file = flags.value(prefix + "ca-file").value_or(tls.ca_file);
   tls.certificate_file = flags.value(prefix + "client-cert").value_or(tls.certificate_file);

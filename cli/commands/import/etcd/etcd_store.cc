@@ -99,6 +99,12 @@ Result<void> EtcdStore::log_in() {
   return std::unexpected(error_of(login.error()));
 }
 
+void EtcdStore::reread_token() {
+  if (!credentials_.token_file || !credentials_.user.empty()) return;
+  const std::string token = credentials_.token_file->current();
+  if (std::exchange(credentials_.token, token) != token) client_->set_metadata({{"token", token}});
+}
+
 Error EtcdStore::error_of(const api::GrpcStatus& status) const {
   using api::etcd::EtcdError;
   const bool may_pass = status.code == api::GrpcCode::unavailable ||

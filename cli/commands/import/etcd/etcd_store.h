@@ -17,6 +17,7 @@
 #include "api/grpc/client.h"
 #include "base/core/result.h"
 #include "base/net/options.h"
+#include "cli/commands/client_flags.h"
 
 namespace conclave::cli {
 
@@ -30,7 +31,8 @@ struct EtcdCredentials {
   std::string user;   ///< "name:password"; "" = none.
   std::string token;  ///< A Conclave token; "" = none.
   TlsOptions tls;
-  std::string_view flags = {};  ///< Those that give them, for errors.
+  std::string_view flags = {};                 ///< Those that give them, for errors.
+  std::shared_ptr<TokenFile> token_file = {};  ///< The source of `token`, or null.
 };
 
 class EtcdStore {
@@ -51,6 +53,7 @@ class EtcdStore {
   /// permission is ErrorCode::denied.
   template <class Response, class Request>
   Result<Response> call(std::string_view path, const Request& request) {
+    reread_token();
     auto response = client_->call<Response>(path, request);
     if (!response && response.error().code == api::GrpcCode::unauthenticated &&
         !credentials_.user.empty()) {
@@ -79,6 +82,7 @@ class EtcdStore {
   EtcdStore(std::string address, EtcdCredentials credentials,
             std::unique_ptr<api::GrpcClient> client);
   Result<void> log_in();
+  void reread_token();
 
   std::string address_;
   EtcdCredentials credentials_;
