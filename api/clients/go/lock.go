@@ -335,7 +335,8 @@ func (r reply) isTransient() bool {
 type client struct {
 	name, owner  string
 	ttl, timeout time.Duration
-	header       http.Header
+	header       atomic.Pointer[http.Header]
+	tokenFile    string
 	endpoints    []endpoint
 	failOvers    atomic.Uint64 // Selects the endpoint.
 }
@@ -362,7 +363,11 @@ func newClient(name string, options Options) (*client, error) {
 	host, _ := os.Hostname() // It only helps operators to find the holder.
 	owner := fmt.Sprintf("%s pid %d %x", host, os.Getpid(), random)
 
-	c := &client{name: name, owner: owner, ttl: ttl, timeout: min(ttl/8, attemptMax), header: header}
+	c := &client{name: name, owner: owner, ttl: ttl, timeout: min(ttl/8, attemptMax)}
+	c.header.Store(&header)
+	if options.Token == "" {
+		c.tokenFile = variable("HTTP_TOKEN_FILE")
+	}
 	if len(options.Addresses) == 0 {
 		options.Addresses = []string{firstOf(variable("HTTP_ADDR"), "127.0.0.1:8500")}
 	}
@@ -411,8 +416,26 @@ func (c *client) failOver(ctx context.Context) {
 	sleep(ctx, min(pause, c.timeout/2))
 }
 
-// send limits the whole attempt (rule 4). It follows no redirect, which would pass the token on.
+// send repeats a denied request if the token file has a new token.
 func (c *client) send(ctx context.Context, method, suffix string, wait time.Duration) reply {
+	used := c.header.Load().Get("X-Consul-Token")
+	r := c.sendOnce(ctx, method, suffix, wait)
+	if r.status != http.StatusForbidden {
+		return r
+	}
+	if file, err := os.Stat(c.tokenFile); err != nil || !file.Mode().IsRegular() {
+		return r
+	}
+	header, err := credentials("")
+	if err != nil || header.Get("X-Consul-Token") == used {
+		return r
+	}
+	c.header.Store(&header)
+	return c.send(ctx, method, suffix, wait)
+}
+
+// sendOnce limits the whole attempt (rule 4). It follows no redirect, which would leak the token.
+func (c *client) sendOnce(ctx context.Context, method, suffix string, wait time.Duration) reply {
 	ctx, cancel := context.WithTimeout(ctx, wait+c.timeout)
 	defer cancel()
 	e := c.endpoints[c.failOvers.Load()%uint64(len(c.endpoints))]
@@ -423,7 +446,7 @@ func (c *client) send(ctx context.Context, method, suffix string, wait time.Dura
 	if err != nil {
 		return failed(err)
 	}
-	request.Header = c.header
+	request.Header = *c.header.Load()
 	sent := startStopwatch()
 	response, err := e.transport.RoundTrip(request)
 	if err != nil {

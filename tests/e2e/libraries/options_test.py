@@ -10,7 +10,7 @@ import unittest
 from closed_server import UNKNOWN_SECRET, ClosedServer
 from faulty_proxy import FaultyProxy, reply
 from holders import SOURCES, Holder, build
-from server_process import binary, free_port
+from server_process import binary, free_port, wait_until
 
 
 class Options(unittest.TestCase):
@@ -64,6 +64,19 @@ class Options(unittest.TestCase):
         file.write_text(f"\ufeff{self.token}\r\n", encoding="utf-8")
         self.expect("done", CONSUL_HTTP_TOKEN_FILE=file, CONSUL_HTTP_TOKEN=UNKNOWN_SECRET)
         self.expect("done", CONCLAVE_HTTP_TOKEN=self.token, CONSUL_HTTP_TOKEN=UNKNOWN_SECRET)
+
+    def test_a_holder_follows_its_token_file(self) -> None:
+        file, log = self.folder / "rotated", self.folder / "log"
+        file.write_text(self.server.token('key "rotated" { policy = "write" }'))
+        variables = {"CONSUL_HTTP_ADDR": self.server.address, "CONSUL_HTTP_TOKEN_FILE": str(file)}
+        for client in self.clients:
+            log.write_text("")
+            with Holder(client, log, variables, name="rotated", wait=0, ttl=80) as holder:
+                wait_until(lambda: "work" in log.read_text())
+                self.server.rotate(file)
+                holder.finish()
+                holder.expect("done")
+                self.assertEqual(self.server.get("/v1/lock/rotated").json()["Holders"], [])
 
     def test_addresses_have_the_forms_of_the_command(self) -> None:
         dead = f"127.0.0.1:{free_port()}"

@@ -279,6 +279,7 @@ class _Client:
         self._tls = _tls_context(ca_file) if uses_tls else None
         self._server_name = _variable("TLS_SERVER_NAME")
         self._headers = _credentials(token)
+        self._token_file = "" if token else _variable("HTTP_TOKEN_FILE")
         self._path = "/v1/lock/" + urllib.parse.quote(name)
         self._timeout = min(ttl / 8, _ATTEMPT_MAX_S)
         # Rule 1: the servers recognise a retry by its owner, and return the same fence.
@@ -308,6 +309,16 @@ class _Client:
         time.sleep(min(_PAUSE_S, self._timeout / 2))
 
     def _send(self, method: str, suffix: str, wait: float = 0) -> _Reply:
+        """Repeats a denied request if the token file has a new token."""
+        used = self._headers
+        reply = self._send_once(method, suffix, wait)
+        if reply.status != HTTPStatus.FORBIDDEN or not os.path.isfile(self._token_file):
+            return reply
+        with contextlib.suppress(OSError, ValueError):
+            self._headers = _credentials(None)
+        return reply if self._headers == used else self._send(method, suffix, wait)
+
+    def _send_once(self, method: str, suffix: str, wait: float) -> _Reply:
         """Limits the whole attempt (rule 4). That takes a thread, because a socket's timeout
         covers neither the name lookup nor a reply that trickles."""
         address, sent = self.addresses[0], _Stopwatch()
