@@ -12,11 +12,13 @@ extern "C" {  // Missing in the headers of glibc 2.36.
 #include <algorithm>
 #include <boost/asio/posix/basic_stream_descriptor.hpp>
 #include <cerrno>
+#include <charconv>
 #include <csignal>
 #include <string_view>
 #include <utility>
 
 #include "base/core/assert.h"
+#include "base/core/text.h"
 #include "base/run/file.h"
 #include "base/run/sleep.h"
 
@@ -117,6 +119,18 @@ int last_descriptor(const ProcessOptions& options) {
   return options.descriptors.empty() ? STDERR_FILENO : options.descriptors.back();
 }
 
+/// Replaces the parent's PID in LISTEN_PID with ours. It runs after fork(), and allocates nothing.
+void inherit_listen_pid(char** environment) {
+  constexpr std::string_view prefix = "LISTEN_PID=";
+  static char ours[32];
+  std::to_chars(std::ranges::copy(prefix, ours).out, std::end(ours), ::getpid());
+  for (char** at = environment; *at != nullptr; ++at) {
+    const std::string_view variable = *at;
+    if (variable.starts_with(prefix) && parse_i64(variable.substr(prefix.size())) == ::getppid())
+      *at = ours;
+  }
+}
+
 /// After fork(), so with nothing but system calls. Does what spawn() has posix_spawn do, and
 /// returns only with an error number.
 int announce_and_exec(const ProcessOptions& options, char** argv, char** environment,
@@ -137,7 +151,11 @@ int announce_and_exec(const ProcessOptions& options, char** argv, char** environ
   ::closefrom(last + 1);
   const std::string& directory = options.working_directory;
   if (!directory.empty() && ::chdir(directory.c_str()) != 0) return errno;
-  take_default_signals();
+  if (!options.descriptors.empty()) inherit_listen_pid(environment);
+  sigset_t blocked;
+  sigemptyset(&blocked);
+  if (options.may_set_terminal) sigaddset(&blocked, SIGTTOU);
+  ::sigprocmask(SIG_SETMASK, &blocked, nullptr);
   ::execvpe(argv[0], argv, environment);
   return errno;
 }

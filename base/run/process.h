@@ -36,10 +36,14 @@ struct ProcessOptions {
   /// True: the child leads a process group of its own and signals go to all of it. False: it stays
   /// in ours, which an interactive child needs to read from the terminal.
   bool own_group = true;
-  /// Ours above 2 that the child gets as well, in ascending order.
+  /// Ours above 2 that the child gets as well, in ascending order. With `announce_to`, a
+  /// LISTEN_PID that names this process then names the child, as sd_listen_fds(3) requires.
   std::vector<int> descriptors;
   /// A descriptor to which the child writes its pid_t before the program begins; -1 = none.
   int announce_to = -1;
+  /// The child starts with SIGTTOU blocked, so it can set the terminal's modes from the background.
+  /// Requires `announce_to`.
+  bool may_set_terminal = false;
   /// Only this many bytes at the end of the output are kept.
   std::size_t output_max = 4096;
   /// After this the whole process group is killed; zero for no limit.

@@ -81,6 +81,14 @@ std::set<pid_t> children_of(pid_t parent) {
   return children;
 }
 
+std::set<pid_t> descendants_of(pid_t parent) {
+  std::vector<pid_t> found = {parent};
+  for (std::size_t next = 0; next < found.size(); ++next) {
+    for (const pid_t child : children_of(found[next])) found.push_back(child);
+  }
+  return {found.begin() + 1, found.end()};
+}
+
 ProcessFamily::ProcessFamily(pid_t command, FamilyParent parent)
     : command_(command), parent_(std::move(parent)) {
   (parent_.shares_group ? processes_ : groups_).insert(command);
@@ -90,8 +98,10 @@ std::set<pid_t> ProcessFamily::orphans() const {
   if (parent_.pid != ::getpid() && parent_.pid != ::getppid()) return {};
   std::set<pid_t> found = children_of(parent_.pid);
   std::erase_if(found, [this](pid_t pid) {
+    const pid_t group = ::getpgid(pid);
     return parent_.other_children.contains(pid) || ::getsid(pid) != ::getsid(0) ||
-           (!parent_.shares_group && ::getpgid(pid) == parent_.group);
+           (group == parent_.group ? !parent_.shares_group
+                                   : parent_.other_children.contains(group));
   });
   return found;
 }

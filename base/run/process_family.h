@@ -15,13 +15,15 @@ namespace conclave {
 bool can_list_children();
 /// Includes zombies. Empty unless can_list_children().
 std::set<pid_t> children_of(pid_t parent);
+std::set<pid_t> descendants_of(pid_t parent);
 
 /// The process that starts a command. If it is a subreaper, it inherits the command's orphans.
 struct FamilyParent {
   pid_t pid = 0;  ///< This process or its parent; 0 = orphans are not looked for.
   pid_t group = 0;
-  bool shares_group = false;       ///< The command starts in `group`.
-  std::set<pid_t> other_children;  ///< Children that do not belong to the command.
+  bool shares_group = false;  ///< The command starts in `group`.
+  /// Descendants that do not belong to the command. Neither do the groups that they lead.
+  std::set<pid_t> other_children;
 };
 
 class ProcessFamily {

@@ -38,13 +38,15 @@ Result<void> ChildCommand::start(ProcessOptions options, const Supervision& supe
   supervision_ = supervision;
   shares_group_ = has_terminal_ && !supervision.intercepts_keys && can_list_children();
   if (shares_group_ || supervision.awaits_background) ::prctl(PR_SET_CHILD_SUBREAPER, 1);
-  FamilyParent parent{::getpid(), ::getpgrp(), shares_group_, children_of(::getpid())};
+  FamilyParent parent{::getpid(), ::getpgrp(), shares_group_, descendants_of(::getpid())};
   CONCLAVE_TRY_ASSIGN(
       Watchdog watchdog,
       Watchdog::start(supervision.deadline.value_or(Nanos::max()), supervision.grace, parent));
   parent.other_children.insert(watchdog.pid());
   options.capture_output = false;
   options.own_group = !shares_group_;
+  // A program that catches SIGTTOU, such as top, would fail with EINTR before it gets the terminal.
+  options.may_set_terminal = options.own_group && is_in_foreground();
   options.announce_to = watchdog.leash();
   CONCLAVE_TRY_ASSIGN(Process process, Process::start(loop_, std::move(options)));
   process_.emplace(std::move(process));
@@ -124,6 +126,8 @@ void ChildCommand::forward(ReceivedSignal signal) {
     family.signal_other_groups(signal.number);
     // A shell's background processes ignore the terminal's signals.
     if (!runs_ && is_working_) family.send_signal(SIGTERM);
+  } else if (runs_ && supervision_.spares_descendants) {
+    ::kill(pid(), signal.number);
   } else if (runs_ && !shares_group_) {
     process_->send_signal(signal.number);
   } else {
@@ -141,6 +145,12 @@ Task<bool> ChildCommand::end(Nanos grace, int first_signal) {
   // Those who lose their parent become our children. In a container nobody else may collect them.
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   shorten_grace(system_clock().boot_now() + grace);
+  if (runs_ && supervision_.spares_descendants) {
+    family_->send_signal(0);
+    ::kill(pid(), first_signal);
+    while (runs_ && system_clock().boot_now() < kill_at_)
+      co_await changed_.wait_for(family_poll_interval);
+  }
   if (is_any_left()) family_->send_signal(first_signal);
   while (is_any_left() && system_clock().boot_now() < kill_at_) {
     co_await changed_.wait_for(family_poll_interval);

@@ -26,6 +26,8 @@ struct Supervision {
   bool awaits_background = false;
   /// Ctrl-C reaches only this process, until the command uses the terminal. See ChildTerminal.
   bool intercepts_keys = false;
+  /// While the command runs, its descendants get no signal but SIGKILL.
+  bool spares_descendants = false;
 };
 
 /// A command that may have to be ended. Loop thread only; must outlive its tasks. It reaps all

@@ -12,6 +12,11 @@ namespace conclave::cli {
 
 bool has_controlling_terminal() { return open_file("/dev/tty", O_RDONLY).has_value(); }
 
+bool is_in_foreground() {
+  const auto terminal = open_file("/dev/tty", O_RDONLY);
+  return terminal && ::tcgetpgrp(terminal->get()) == ::getpgrp();
+}
+
 ChildTerminal::ChildTerminal(pid_t group)
     : group_(group), terminal_(::open("/dev/tty", O_RDWR | O_CLOEXEC)) {}
 
