@@ -11,6 +11,7 @@ namespace conclave::cli {
 namespace {
 
 constexpr std::string_view wrapper_check_prefix = "conclave-run:";
+constexpr std::string_view drain_reason_prefix = "The process is draining before it stops";
 
 std::string_view run_of(std::string_view check_id) {
   return check_id.substr(check_id.rfind(':') + 1);
@@ -34,7 +35,7 @@ api::ServiceDefinition wrapped_service(const WrapperOptions& options, std::strin
 }
 
 std::string drain_reason(std::string_view check_id) {
-  return fmt::format("The process is draining before it stops ({}).", check_id);
+  return fmt::format("{} ({}).", drain_reason_prefix, check_id);
 }
 
 Ownership ownership_of(std::span<const api::HealthCheck> checks, std::string_view check_id) {
@@ -44,6 +45,7 @@ Ownership ownership_of(std::span<const api::HealthCheck> checks, std::string_vie
       found.owner = Owner::this_wrapper;
     } else if (check.check_id.starts_with(agent::service_maintenance_prefix)) {
       found.has_our_maintenance = check.notes == drain_reason(check_id);
+      found.has_operator_maintenance = !check.notes.starts_with(drain_reason_prefix);
     } else if (check.check_id.starts_with(wrapper_check_prefix) &&
                found.owner == Owner::no_wrapper && run_of(check.check_id) > run_of(check_id)) {
       found.owner = Owner::other_wrapper;

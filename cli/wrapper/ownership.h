@@ -2,7 +2,7 @@
 
 /// Which wrapper an instance belongs to. Each run of a wrapper gives its TTL check a new ID, and
 /// its registration replaces all other checks of the instance. So a new wrapper never inherits a
-/// passing status or a maintenance, and an old wrapper's heartbeats never reach its successor.
+/// passing status or a drain, and an old wrapper's heartbeats never reach its successor.
 /// A wrapper gives way only to a later run, because a restore brings back the checks of earlier
 /// ones. Pure.
 
@@ -34,6 +34,8 @@ struct Ownership {
   /// The instance is in this wrapper's maintenance. If it has another owner, that owner registered
   /// just before this wrapper enabled the maintenance.
   bool has_our_maintenance = false;
+  /// The instance is in a maintenance that no wrapper has enabled, and that no wrapper may end.
+  bool has_operator_maintenance = false;
 
   friend bool operator==(const Ownership&, const Ownership&) = default;
 };

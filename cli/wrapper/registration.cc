@@ -10,6 +10,7 @@
 #include "api/codec/writer.h"
 #include "api/http/url.h"
 #include "api/model/agent_member.h"
+#include "base/core/assert.h"
 #include "base/run/clock.h"
 #include "base/run/sleep.h"
 #include "cli/wrapper/own_address.h"
@@ -41,6 +42,28 @@ Registration::Registration(Loop& loop, const Terminal& terminal, const AgentClie
   agent_.keep_connection();
 }
 
+void Registration::enter(Phase next) {
+  using enum Phase;
+  constexpr std::pair<Phase, Phase> allowed[] = {{serving, withdrawing},
+                                                 {withdrawing, withdrawn},
+                                                 {withdrawing, entering_maintenance},
+                                                 {entering_maintenance, in_maintenance},
+                                                 {removing, removed}};
+  CONCLAVE_ASSERT(next == removing ? phase_ < removing
+                                   : std::ranges::count(allowed, std::pair(phase_, next)) == 1);
+  phase_ = next;
+  changed_.notify_all();
+}
+
+void Registration::enter(Delivery next) {
+  using enum Delivery;
+  constexpr std::pair<Delivery, Delivery> allowed[] = {
+      {unsent, sending},     {sending, accepted},  {sending, unconfirmed}, {unconfirmed, sending},
+      {accepted, resending}, {accepted, replaced}, {resending, accepted},  {replaced, resending}};
+  CONCLAVE_ASSERT(std::ranges::count(allowed, std::pair(delivery_, next)) == 1);
+  delivery_ = next;
+}
+
 void Registration::start() { loop_.spawn("heartbeats", keep_renewing()); }
 
 void Registration::set_health(agent::CheckResult health) {
@@ -49,24 +72,26 @@ void Registration::set_health(agent::CheckResult health) {
 }
 
 void Registration::withdraw() {
-  stage_ = Stage::withdrawing;
+  enter(Phase::withdrawing);
   loop_.spawn("withdraw", keep_withdrawing());
 }
 
 void Registration::remove() {
-  stage_ = Stage::removing;
+  enter(Phase::removing);
   loop_.spawn("deregister", keep_removing());
 }
 
 /// Without maintenance, only the check can keep clients away from a process that is about to stop.
 agent::CheckResult Registration::reported_health() const {
-  if (stage_ == Stage::serving || is_in_maintenance_) return health_;
+  if (phase_ == Phase::serving || phase_ == Phase::entering_maintenance ||
+      phase_ == Phase::in_maintenance)
+    return health_;
   return {agent::CheckStatus::critical, "The process is stopping."};
 }
 
 Task<void> Registration::keep_renewing() {
   const Clock& clock = system_clock();
-  for (Nanos pause = registration_pause; stage_ != Stage::removing;) {
+  for (Nanos pause = registration_pause; phase_ < Phase::removing;) {
     const agent::CheckStatus status = health_.status;
     const bool had_output = !health_.output.empty();
     const Nanos due = clock.boot_now() + period_;
@@ -77,7 +102,7 @@ Task<void> Registration::keep_renewing() {
       continue;
     }
     pause = registration_pause;
-    if (stage_ == Stage::serving && std::exchange(failure_, std::nullopt)) {
+    if (phase_ == Phase::serving && std::exchange(failure_, std::nullopt)) {
       say_("The registration is up to date again.");
     }
     while (health_.status == status && (had_output || health_.output.empty()) &&
@@ -88,15 +113,50 @@ Task<void> Registration::keep_renewing() {
 }
 
 Task<Result<void>> Registration::renew() {
-  if (was_accepted_) {
+  std::string token = client_.token_in_file();
+  if (was_accepted()) {
+    // The token goes first, or the agent would report a new status with the revoked one.
+    const Result<void> passed = co_await pass_on_token(token);
     Result<void> sent = co_await send_heartbeat();
-    if (sent || sent.error().code != ErrorCode::not_found) co_return sent;
-    CONCLAVE_CO_TRY_ASSIGN(const Owner owner, co_await find_owner());
-    if (owner == Owner::other_wrapper) co_return Result<void>();
+    if (sent && registered_token_) co_return passed;
+    if (!sent && sent.error().code != ErrorCode::not_found) co_return sent;
+    registered_token_.reset();
+    CONCLAVE_CO_TRY_ASSIGN(const Ownership found, co_await find_owner());
+    if (found.owner == Owner::other_wrapper) co_return Result<void>();
   }
-  CONCLAVE_CO_TRY(co_await send_registration());
-  if (stage_ != Stage::serving) co_return Result<void>();
+  CONCLAVE_CO_TRY(co_await take_over());
+  if (phase_ != Phase::serving) co_return Result<void>();
+  registered_token_ = std::move(token);
   co_return co_await send_heartbeat();
+}
+
+Task<Result<void>> Registration::pass_on_token(std::string token) {
+  if (!registered_token_ || registered_token_ == token) co_return Result<void>();
+  CONCLAVE_CO_TRY_ASSIGN(const Ownership found, co_await find_owner());
+  if (found.owner != Owner::this_wrapper) co_return Result<void>();
+  CONCLAVE_CO_TRY(co_await send_registration(false));
+  registered_token_ = std::move(token);
+  co_return Result<void>();
+}
+
+/// Registers the instance, and removes all its other checks except an operator's maintenance.
+Task<Result<void>> Registration::take_over() {
+  const Result<HealthChecks> found = co_await read_own_checks();
+  // After a denial, the registration's own error names the permission that is needed.
+  if (!found && found.error().code != ErrorCode::denied) co_return std::unexpected(found.error());
+  const HealthChecks checks = found.value_or(HealthChecks());
+  const bool replaces_all = !ownership_of(checks, check_id_).has_operator_maintenance;
+  CONCLAVE_CO_TRY(co_await send_registration(replaces_all));
+  for (const api::HealthCheck& check : checks) {
+    if (replaces_all || phase_ != Phase::serving) break;
+    if (check.check_id.starts_with(agent::service_maintenance_prefix)) {
+      say_(fmt::format("{0} is in maintenance. To end that: conclave maint -disable -service {0}",
+                       service_.id));
+    } else if (check.check_id != check_id_ && !check.service_id.empty()) {
+      CONCLAVE_CO_TRY(co_await put("/v1/agent/check/deregister/" + escape_path(check.check_id)));
+    }
+  }
+  co_return Result<void>();
 }
 
 Task<Result<void>> Registration::send_heartbeat() {
@@ -107,17 +167,18 @@ Task<Result<void>> Registration::send_heartbeat() {
   return put("/v1/agent/check/update/" + escape_path(check_id_), {}, api::to_json(update));
 }
 
-Task<Result<void>> Registration::send_registration() {
+Task<Result<void>> Registration::send_registration(bool replaces_checks) {
   api::ServiceDefinition service = service_;
   if (service.address.empty()) {
     CONCLAVE_CO_TRY_ASSIGN(service.address, co_await address_for_agent());
   }
-  const AgentTasks::Query replace = {{"replace-existing-checks", "true"}};
+  AgentTasks::Query query;
+  if (replaces_checks) query.push_back({"replace-existing-checks", "true"});
   for (;;) {
-    if (stage_ != Stage::serving) co_return Result<void>();
-    was_sent_ = is_sending_ = true;
-    Result<void> sent = co_await put("/v1/agent/service/register", replace, api::to_json(service));
-    is_sending_ = false;
+    if (phase_ != Phase::serving) co_return Result<void>();
+    enter(was_accepted() ? Delivery::resending : Delivery::sending);
+    Result<void> sent = co_await put("/v1/agent/service/register", query, api::to_json(service));
+    enter(sent || was_accepted() ? Delivery::accepted : Delivery::unconfirmed);
     if (sent) break;
     // An agent lends its node's address. A server with agentless.services has none to lend.
     if (sent.error().code != ErrorCode::bad_request || !service.address.empty()) co_return sent;
@@ -125,8 +186,6 @@ Task<Result<void>> Registration::send_registration() {
     if (!address) co_return fail(sent.error().message, address.error());
     service.address = std::move(*address);
   }
-  was_accepted_ = true;
-  is_replaced_ = false;
   failure_.reset();
   say_(fmt::format("Registered {}{}{}.", service.id, service.address.empty() ? "" : " at ",
                    service.address));
@@ -156,12 +215,11 @@ Task<Result<std::string>> Registration::address_for_cluster() {
 }
 
 Task<void> Registration::keep_withdrawing() {
-  while (stage_ == Stage::withdrawing) {
+  while (phase_ < Phase::removing) {
     const Result<bool> withdrawn = co_await try_to_withdraw();
     if (!withdrawn) note_failure("withdraw", withdrawn.error());
-    if (withdrawn.value_or(false)) {
-      is_withdrawn_ = true;
-      changed_.notify_all();
+    if (withdrawn.value_or(false) && phase_ < Phase::removing) {
+      enter(phase_ == Phase::withdrawing ? Phase::withdrawn : Phase::in_maintenance);
       co_return;
     }
     co_await sleep_for(loop_, registration_pause);
@@ -170,10 +228,14 @@ Task<void> Registration::keep_withdrawing() {
 
 Task<Result<bool>> Registration::try_to_withdraw() {
   // The owner is looked up again afterwards, because a successor may register in between.
-  CONCLAVE_CO_TRY_ASSIGN(const Owner owner, co_await find_owner());
-  if (owner == Owner::this_wrapper && !is_in_maintenance_) {
+  CONCLAVE_CO_TRY_ASSIGN(const Ownership ownership, co_await find_owner());
+  const bool is_due = ownership.owner == Owner::this_wrapper && phase_ == Phase::withdrawing;
+  if (is_due && ownership.has_operator_maintenance) {
+    // The operator may end that maintenance during the drain.
+    CONCLAVE_CO_TRY(co_await send_heartbeat());
+  } else if (is_due) {
     CONCLAVE_CO_TRY(co_await set_maintenance(true));
-    is_in_maintenance_ = true;
+    if (phase_ == Phase::withdrawing) enter(Phase::entering_maintenance);
     CONCLAVE_CO_TRY(co_await find_owner());
   }
   AgentTasks::Query query = {{"filter", fmt::format("ServiceID == \"{}\"", service_.id)}};
@@ -185,37 +247,42 @@ Task<Result<bool>> Registration::try_to_withdraw() {
 }
 
 Task<void> Registration::keep_removing() {
-  while (was_sent_) {
+  while (delivery_ != Delivery::unsent) {
     const Result<bool> removed = co_await try_to_remove();
     if (!removed) note_failure("deregister", removed.error());
     if (removed.value_or(false)) break;
     // An agent that never accepted the instance is not worth delaying a restart for.
-    if (!removed && !was_accepted_ && !is_sending_) break;
+    if (!removed && delivery_ == Delivery::unconfirmed) break;
     co_await sleep_for(loop_, registration_pause);
   }
-  is_removed_ = true;
-  changed_.notify_all();
+  enter(Phase::removed);
 }
 
 Task<Result<bool>> Registration::try_to_remove() {
-  const bool may_still_arrive = is_sending_;
-  CONCLAVE_CO_TRY_ASSIGN(const Owner owner, co_await find_owner());
-  if (owner != Owner::this_wrapper) co_return !may_still_arrive;
+  const bool may_still_arrive = delivery_ == Delivery::sending || delivery_ == Delivery::resending;
+  CONCLAVE_CO_TRY_ASSIGN(const Ownership found, co_await find_owner());
+  if (found.owner != Owner::this_wrapper) co_return !may_still_arrive;
+  if (found.has_operator_maintenance) {
+    CONCLAVE_CO_TRY(co_await send_heartbeat());
+    say_(fmt::format("{} stays registered, to keep its maintenance.", service_.id));
+    co_return true;
+  }
   CONCLAVE_CO_TRY(co_await put("/v1/agent/service/deregister/" + escape_path(service_.id)));
   say_(fmt::format("Deregistered {}.", service_.id));
-  co_return true;
+  co_return !may_still_arrive;
 }
 
-Task<Result<Owner>> Registration::find_owner() {
+Task<Result<Ownership>> Registration::find_owner() {
   CONCLAVE_CO_TRY_ASSIGN(const HealthChecks checks, co_await read_own_checks());
   const Ownership ownership = ownership_of(checks, check_id_);
-  if (ownership.owner == Owner::other_wrapper && !std::exchange(is_replaced_, true)) {
+  if (ownership.owner == Owner::other_wrapper && delivery_ == Delivery::accepted) {
+    enter(Delivery::replaced);
     say_(fmt::format("Another conclave run has taken over {}.", service_.id));
   }
   if (ownership.has_our_maintenance && ownership.owner != Owner::this_wrapper) {
     CONCLAVE_CO_TRY(co_await set_maintenance(false));
   }
-  co_return ownership.owner;
+  co_return ownership;
 }
 
 Task<Result<HealthChecks>> Registration::read_own_checks() {

@@ -29,7 +29,8 @@ class Registration {
                api::ServiceDefinition service, Condition& changed, Say say);
 
   /// Registers the instance and sends heartbeats. After a 404 it registers the instance again,
-  /// unless another wrapper has the ID.
+  /// unless another wrapper has the ID. It also does so when the token file changes, because an
+  /// agent writes to the catalog with the token of the registration.
   void start();
   /// A new status is sent at once, and a new output with the next heartbeat.
   void set_health(agent::CheckResult health);
@@ -38,18 +39,45 @@ class Registration {
 
   /// Enables maintenance, and watches for it in the catalog. Nothing is registered afterwards.
   void withdraw();
-  bool is_withdrawn() const { return is_withdrawn_; }
-  /// Deregisters the instance, unless its ID has a new owner.
+  bool is_withdrawn() const {
+    return phase_ == Phase::withdrawn || phase_ == Phase::in_maintenance;
+  }
+  /// Deregisters the instance, unless its ID has a new owner. In an operator's maintenance the
+  /// instance stays as critical, so that the next run finds the maintenance.
   void remove();
-  bool is_removed() const { return is_removed_; }
+  bool is_removed() const { return phase_ == Phase::removed; }
 
  private:
-  enum class Stage : std::uint8_t { serving, withdrawing, removing };
+  /// How far the shutdown is. Every earlier phase can also go straight to `removing`.
+  enum class Phase : std::uint8_t {
+    serving,               ///< Next: withdrawing.
+    withdrawing,           ///< Heartbeats are critical. Next: entering_maintenance or withdrawn.
+    entering_maintenance,  ///< The agent has our maintenance. Next: in_maintenance.
+    in_maintenance,        ///< The catalog sends no traffic.
+    withdrawn,             ///< The catalog sends no traffic, but the maintenance is not ours.
+    removing,              ///< Next: removed.
+    removed,
+  };
+  /// Whether the agent has the registration. Its response can arrive in any phase.
+  enum class Delivery : std::uint8_t {
+    unsent,       ///< Next: sending.
+    sending,      ///< Next: accepted or unconfirmed.
+    unconfirmed,  ///< A failed request may have arrived. Next: sending.
+    accepted,     ///< Heartbeats show whether the agent still has it. Next: resending or replaced.
+    resending,    ///< Next: accepted, even after an error.
+    replaced,     ///< Another wrapper has the ID. Next: resending.
+  };
+
+  void enter(Phase next);
+  void enter(Delivery next);
+  bool was_accepted() const { return delivery_ >= Delivery::accepted; }
 
   Task<void> keep_renewing();
   Task<Result<void>> renew();
   Task<Result<void>> send_heartbeat();
-  Task<Result<void>> send_registration();
+  Task<Result<void>> pass_on_token(std::string token);
+  Task<Result<void>> take_over();
+  Task<Result<void>> send_registration(bool replaces_checks);
   Task<Result<std::string>> address_for_agent();
   Task<Result<std::string>> address_for_cluster();
   Task<void> keep_withdrawing();
@@ -57,7 +85,7 @@ class Registration {
   Task<void> keep_removing();
   Task<Result<bool>> try_to_remove();
   /// Also ends this wrapper's maintenance if it has hit a successor.
-  Task<Result<Owner>> find_owner();
+  Task<Result<Ownership>> find_owner();
   Task<Result<std::vector<api::HealthCheck>>> read_own_checks();
   Task<Result<void>> set_maintenance(bool enable);
   Task<Result<void>> put(std::string path, AgentTasks::Query query = {}, std::string body = {});
@@ -77,16 +105,12 @@ class Registration {
   const Say say_;
   /// No output before the first result, because only a first output reaches the catalog at once.
   agent::CheckResult health_{agent::CheckStatus::critical, ""};
-  Stage stage_ = Stage::serving;
+  Phase phase_ = Phase::serving;
+  Delivery delivery_ = Delivery::unsent;
+  /// The token file's content at the last registration; nullopt until take_over() has succeeded.
+  std::optional<std::string> registered_token_;
   std::optional<ErrorCode> failure_;  ///< Of the last error that was printed, until a success.
-  bool was_sent_ = false;             ///< A registration may have reached the agent.
-  bool is_sending_ = false;           ///< A registration is in flight.
-  bool was_accepted_ = false;
   bool was_offered_ = false;
-  bool is_replaced_ = false;  ///< Another wrapper has the ID.
-  bool is_in_maintenance_ = false;
-  bool is_withdrawn_ = false;
-  bool is_removed_ = false;
 };
 
 }  // namespace conclave::cli

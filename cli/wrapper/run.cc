@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "agent/checks/probes.h"
+#include "agent/rules/thresholds.h"
 #include "base/core/printable.h"
 #include "base/net/wildcard.h"
 #include "base/run/clock.h"
@@ -28,8 +29,12 @@ namespace {
 constexpr Nanos quiet_startup_time = std::chrono::seconds(3);
 /// The longest time between checks until the process is first ready.
 constexpr Nanos startup_check_interval = std::chrono::milliseconds(250);
+/// The longest time between checks while a failure is not yet confirmed.
+constexpr Nanos recheck_interval = std::chrono::seconds(2);
 /// The longest wait for the deregistration, which delays a supervisor's restart during an outage.
 constexpr Nanos deregistration_wait_max = std::chrono::seconds(3);
+/// That wait if the drain has already found the cluster unavailable.
+constexpr Nanos deregistration_wait_in_outage = std::chrono::milliseconds(500);
 /// Signals within this time count as one: timeout(1) signals both its child and its group.
 constexpr Nanos repeated_signal_time = std::chrono::milliseconds(100);
 constexpr std::uint64_t probe_output_max = 1024;
@@ -46,6 +51,9 @@ class Wrapper {
                       changed_, [this](std::string_view sentence) { say(sentence); }) {
     signals_.add(std::array{SIGINT, SIGTERM});
     signals_.add(forwarded_signals);
+    // A terminal sends SIGWINCH whenever its size changes.
+    if (options.stop_signal == SIGWINCH && !has_controlling_terminal())
+      signals_.add(std::array{SIGWINCH});
   }
 
   /// Returns how the process ended. Requires: start() has succeeded.
@@ -67,7 +75,9 @@ class Wrapper {
     // The instance is drained before Ctrl-C reaches the process.
     return child_.start(
         {.argv = options_.argv, .input = std::nullopt, .descriptors = std::move(descriptors)},
-        {.grace = options_.grace, .intercepts_keys = true});
+        {.grace = options_.grace,
+         .intercepts_keys = true,
+         .spares_descendants = options_.spares_descendants});
   }
 
  private:
@@ -102,6 +112,7 @@ class Wrapper {
     const auto is_cut_short = [this] { return !child_.runs() || stop_requests_ > 1; };
     const auto is_over = [&] { return is_cut_short() || registration_.is_withdrawn(); };
     if (!co_await wait_until(is_over, options_.catalog_timeout)) {
+      deregistration_wait_ = deregistration_wait_in_outage;
       say(fmt::format("The catalog did not show the maintenance within {}.",
                       format_duration(options_.catalog_timeout)));
     }
@@ -118,11 +129,12 @@ class Wrapper {
   }
 
   Task<void> deregister() {
+    if (registration_.is_withdrawn()) deregistration_wait_ = deregistration_wait_max;
     registration_.remove();
     const auto is_over = [this, before = stop_requests_] {
       return registration_.is_removed() || stop_requests_ > before;
     };
-    co_await wait_until(is_over, deregistration_wait_max);
+    co_await wait_until(is_over, deregistration_wait_);
     if (!registration_.is_removed()) {
       say(fmt::format("The deregistration of {} was not confirmed.", options_.service.id));
     }
@@ -132,7 +144,7 @@ class Wrapper {
     for (Nanos quiet_until{};;) {
       const ReceivedSignal signal = co_await signals_.next();
       const int number = signal.number;
-      if (number != SIGINT && number != SIGTERM) {
+      if (number != SIGINT && number != SIGTERM && number != options_.stop_signal) {
         child_.forward(signal);
       } else if (now() >= quiet_until) {
         quiet_until = now() + repeated_signal_time;
@@ -150,10 +162,15 @@ class Wrapper {
     if (!check->grpc.empty()) tls_options.protocols = {"h2"};
     const auto tls = std::make_shared<TlsContext>(std::move(tls_options));
     std::optional<agent::CheckStatus> known;  // None until the process is first ready.
+    agent::StatusDamper damper({.failures_before_critical = check->failures_before_critical});
     Nanos explain_at = now() + quiet_startup_time;
     for (;;) {
       agent::CheckResult result = co_await probe(check, tls);
       if (!child_.runs() || is_ending_) co_return;
+      if (!damper.judge(result.status)) {
+        co_await sleep_for(loop_, std::min(check->interval, recheck_interval));
+        continue;
+      }
       const bool is_starting = !known && result.status == agent::CheckStatus::critical;
       if (is_starting && now() >= explain_at) {
         explain_at = Nanos::max();
@@ -187,7 +204,8 @@ class Wrapper {
   ChildCommand child_{loop_, changed_};
   Registration registration_;
   SignalReceiver signals_{loop_};
-  int stop_requests_ = 0;  ///< SIGINT and SIGTERM received so far.
+  Nanos deregistration_wait_ = deregistration_wait_max;
+  int stop_requests_ = 0;  ///< Stop signals received so far.
   int first_signal_ = SIGTERM;
   bool is_ending_ = false;  ///< The process has been sent its stop signal.
 };
@@ -211,15 +229,15 @@ const DeclaredCommand wrapper_command({
     .summary = "Run a process as an instance of a service, and drain it before it stops",
     .synopsis = "-service NAME [flags] -- COMMAND...",
     .help = R"(
-      $ conclave run -service web -port 8080 -check-http /health -drain 10s -- ./server
+      $ conclave run -service web -port 8080 -check-http /health -- ./server
       $ conclave run -service api -port grpc=9000 -port metrics=9100 -check-grpc -- ./api
 
   Starts COMMAND, without a shell, and registers it. The instance gets traffic while its check
   passes. An outage of the cluster never stops or delays the process.
 
-  On SIGTERM or Ctrl-C, the instance goes into maintenance. Once the catalog shows that and -drain
-  has passed, the process is stopped and deregistered. A second signal stops it at once, and a
-  signal while it stops kills it. SIGHUP, SIGQUIT, SIGUSR1 and SIGUSR2 are passed on.
+  On SIGTERM, Ctrl-C or -stop-signal, the instance goes into maintenance. Once the catalog shows
+  that and -drain has passed, the process is stopped and deregistered. A second signal stops it at
+  once, and a signal while it stops kills it. SIGHUP, SIGQUIT, SIGUSR1 and SIGUSR2 are passed on.
 
   The exit code is that of the process; 125 for a bad flag, 126 or 127 if COMMAND cannot be run.)",
     .flags = wrapper_flags(),

@@ -20,6 +20,11 @@ namespace {
 using namespace std::chrono_literals;
 using namespace service_flags;
 
+/// Docker kills a container 10 s after its stop signal. These two leave the process 3 s of that
+/// time even if the cluster does not answer.
+constexpr Nanos default_drain = 5s;
+constexpr Nanos default_catalog_timeout = 2s;
+
 constexpr std::pair<std::string_view, int> stop_signals[] = {
     {"TERM", SIGTERM}, {"INT", SIGINT},   {"QUIT", SIGQUIT},  {"HUP", SIGHUP},
     {"USR1", SIGUSR1}, {"USR2", SIGUSR2}, {"WINCH", SIGWINCH}};
@@ -60,10 +65,10 @@ Result<void> read_meta(const ParsedFlags& flags, api::StringMap& meta) {
   return valid ? valid : fail("-meta", valid.error());
 }
 
-Result<std::int64_t> read_weight(const ParsedFlags& flags, std::string_view flag,
-                                 std::int64_t least) {
-  const std::string text = flags.value(flag).value_or("1");
-  if (const auto weight = number_from(least, text)) return *weight;
+Result<std::int64_t> read_number(const ParsedFlags& flags, std::string_view flag,
+                                 std::int64_t least, const char* otherwise = "1") {
+  const std::string text = flags.value(flag).value_or(otherwise);
+  if (const auto number = number_from(least, text)) return *number;
   return bad_flag(flag, text, fmt::format("expected a number from {} to 65535", least));
 }
 
@@ -98,8 +103,8 @@ Result<api::ServiceDefinition> read_instance(const ParsedFlags& flags, const Wra
     service.locality = api::Locality{.zone = zone};
   }
   api::WeightsDefinition& weights = service.weights.emplace();
-  CONCLAVE_TRY_ASSIGN(weights.passing, read_weight(flags, "weight", 1));
-  CONCLAVE_TRY_ASSIGN(weights.warning, read_weight(flags, "warning-weight", 0));
+  CONCLAVE_TRY_ASSIGN(weights.passing, read_number(flags, "weight", 1));
+  CONCLAVE_TRY_ASSIGN(weights.warning, read_number(flags, "warning-weight", 0));
   return service;
 }
 
@@ -132,7 +137,7 @@ Result<std::vector<std::string>> read_argv(const ParsedFlags& flags,
 }  // namespace
 
 std::vector<FlagSpec> wrapper_flags() {
-  return with_probe_flags({
+  std::vector<FlagSpec> flags = with_probe_flags({
       {"service", false, "name of the service; required", "-service is required"},
       {"id", false, "ID of the instance [SERVICE-HOSTNAME-PORT]"},
       {"address", false, "address that clients connect to [this host's]"},
@@ -144,11 +149,17 @@ std::vector<FlagSpec> wrapper_flags() {
       {"warning-weight", false, "weight while the check warns [1]"},
       {"ttl", false, "time without a heartbeat after which the instance is critical [15s]"},
       {"deregister-after", false, "time after which a critical instance is removed; 0: never [5m]"},
-      {"catalog-timeout", false, "longest wait for the catalog to show the maintenance [10s]"},
-      {"drain", false, "time for clients to move away, before the process is signalled [10s]"},
+      {"catalog-timeout", false,
+       "longest wait for the maintenance to show [2s; 10s if -drain is given]"},
+      {"drain", false, "time for clients to move away, before the process is signalled [5s]"},
       {"stop-signal", false, "signal that stops the process [the one received, TERM or INT]"},
       {"grace", false, "time between the stop signal and SIGKILL [30s]"},
   });
+  flags.push_back({"check-failures", false, "failed checks in a row that make it critical [3]"});
+  flags.push_back(
+      {"kill-mode", false,
+       "group: signals reach the process's children too; mixed: only after it has ended [group]"});
+  return flags;
 }
 
 Result<WrapperOptions> read_wrapper_options(const ParsedFlags& flags,
@@ -165,12 +176,20 @@ Result<WrapperOptions> read_wrapper_options(const ParsedFlags& flags,
   CONCLAVE_TRY_ASSIGN(
       options.probe,
       read_probe(flags, options.service, host.has_address(address) ? address : host.loopback));
+  CONCLAVE_TRY_ASSIGN(options.probe.failures_before_critical,
+                      read_number(flags, "check-failures", 1, "3"));
   CONCLAVE_TRY_ASSIGN(options.ttl, read_duration(flags, "ttl", 15s, 1s));
   CONCLAVE_TRY_ASSIGN(options.deregister_after, read_deregister_after(flags));
-  CONCLAVE_TRY_ASSIGN(options.catalog_timeout, read_duration(flags, "catalog-timeout", 10s));
-  CONCLAVE_TRY_ASSIGN(options.drain, read_duration(flags, "drain", 10s));
+  CONCLAVE_TRY_ASSIGN(options.catalog_timeout,
+                      read_duration(flags, "catalog-timeout",
+                                    flags.value("drain") ? 10s : default_catalog_timeout));
+  CONCLAVE_TRY_ASSIGN(options.drain, read_duration(flags, "drain", default_drain));
   CONCLAVE_TRY_ASSIGN(options.grace, read_duration(flags, "grace", 30s));
   CONCLAVE_TRY_ASSIGN(options.stop_signal, read_stop_signal(flags));
+  const std::string mode = flags.value("kill-mode").value_or("group");
+  if (mode != "group" && mode != "mixed")
+    return bad_flag("kill-mode", mode, "expected group or mixed");
+  options.spares_descendants = mode == "mixed";
   return options;
 }
 

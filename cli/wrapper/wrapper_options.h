@@ -19,15 +19,16 @@ struct WrapperOptions {
   std::vector<std::string> argv;
   /// Without checks. The address is "" unless -address is given.
   api::ServiceDefinition service;
-  /// The check that the wrapper runs itself, with interval and timeout. It has no target if the
-  /// instance is healthy for as long as the process runs.
+  /// The check that the wrapper runs itself, with interval, timeout and failure threshold. It has
+  /// no target if the instance is healthy for as long as the process runs.
   api::CheckDefinition probe;
   Nanos ttl{};
   Nanos deregister_after{};  ///< 0 = never.
   Nanos catalog_timeout{};
   Nanos drain{};
   Nanos grace{};
-  std::optional<int> stop_signal;  ///< nullopt = the signal that the wrapper received.
+  std::optional<int> stop_signal;   ///< nullopt = the signal that the wrapper received.
+  bool spares_descendants = false;  ///< -kill-mode=mixed.
 };
 
 /// The host on which the wrapper runs.

@@ -53,7 +53,7 @@ TEST(Ownership, the_checks_of_an_instance_show_its_owner) {
       {{maintenance(drain_reason(ours)), check(ours)}, {this_wrapper, true}},
       {{maintenance(drain_reason(ours)), check(theirs)}, {other_wrapper, true}},
       {{maintenance(drain_reason(theirs)), check(theirs)}, {other_wrapper, false}},
-      {{maintenance("by an operator"), check(theirs)}, {other_wrapper, false}},
+      {{maintenance("by an operator"), check(theirs)}, {other_wrapper, false, true}},
   };
   for (const auto& one : cases)
     EXPECT_EQ(ownership_of(one.first, ours), one.second) << &one - cases;

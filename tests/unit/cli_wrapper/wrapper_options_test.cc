@@ -83,6 +83,12 @@ TEST(WrapperOptions, the_flags_say_how_to_stop) {
   EXPECT_EQ(options_of("-deregister-after 0").deregister_after, 0s);
 }
 
+TEST(WrapperOptions, the_defaults_leave_a_process_three_of_a_containers_ten_seconds) {
+  const WrapperOptions defaults = options_of("");
+  EXPECT_LE(defaults.catalog_timeout + defaults.drain, 7s);
+  EXPECT_EQ(options_of("-drain 20s").catalog_timeout, 10s);
+}
+
 TEST(WrapperOptions, the_command_keeps_its_words) {
   EXPECT_EQ(read_line("-- app -port -- x").value().argv, (Words{"app", "-port", "--", "x"}));
   EXPECT_EQ(read_line("-port=80 app -v").value().argv, (Words{"app", "-v"}));
@@ -124,6 +130,8 @@ TEST(WrapperOptions, an_error_names_its_flag) {
                                   "-check-address=admin -port=80",
                                   "-check-interval=0",
                                   "-check-timeout=0",
+                                  "-check-failures=0",
+                                  "-kill-mode=none",
                                   "-ttl=500ms",
                                   "-deregister-after=30s",
                                   "-catalog-timeout=x",

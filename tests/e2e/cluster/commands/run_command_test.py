@@ -10,11 +10,12 @@ import tempfile
 import unittest
 import urllib.request
 
+from closed_server import ClosedServer
 from node_process import SANITIZER_WORDS
 from server_process import START_DEADLINE_S, ServerProcess, binary, free_port, wait_until
 
 # Serves the files of its folder, so /ready succeeds while that file exists. It leaves a file for
-# each signal, and exits with 7 on SIGTERM.
+# each signal, and exits with 7 on SIGTERM. While `flaky` exists, two of three requests fail.
 APPLICATION = """
 import http.server, os, signal, sys
 def note(number, _):
@@ -23,9 +24,16 @@ def note(number, _):
         os._exit(7)
 signal.signal(signal.SIGTERM, note)
 signal.signal(signal.SIGHUP, note)
-http.server.SimpleHTTPRequestHandler.log_message = lambda *_: None
-server = http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])),
-                                http.server.SimpleHTTPRequestHandler)
+class Handler(http.server.SimpleHTTPRequestHandler):
+    log_message = lambda *_: None
+    def do_GET(self):
+        if os.path.exists("flaky"):
+            with open("flaky", "ab", buffering=0) as count:
+                count.write(b"x")
+                if count.tell() % 3:
+                    return self.send_error(500)
+        super().do_GET()
+server = http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Handler)
 open("started", "w").close()
 server.serve_forever()
 """
@@ -139,6 +147,46 @@ class Run(unittest.TestCase):
         self.await_state(new, "passing")
         new.process.terminate()
         self.assertEqual((new.exit_code(), self.instances()), (7, []))
+
+    def test_two_failed_checks_in_a_row_change_nothing(self) -> None:
+        app = self.start("-check-timeout=5m")
+        self.await_state(app, "passing")
+        app.create("flaky")
+        wait_until(lambda: (app.folder / "flaky").stat().st_size > 6)
+        self.assertEqual((app.said("is critical"), self.states()), (False, [(app.port, "passing")]))
+
+    def test_the_stop_signal_begins_a_drain(self) -> None:
+        app = self.start("-stop-signal=QUIT")
+        self.await_state(app, "passing")
+        app.process.send_signal(signal.SIGQUIT)
+        self.await_state(app, "maintenance", "passing")
+        self.assertTrue(app.serves())
+
+    def test_an_operators_maintenance_outlasts_a_new_token_and_a_restart(self) -> None:
+        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "token")
+        flags = ("-id=kept", "-drain=0", "-address=127.0.0.1", f"-token-file={file}")
+        for is_agentless in (False, True):
+            self.server = self.enterContext(ClosedServer({"agentless": {"services": is_agentless}}))
+            file.write_text(self.server.token(
+                'service_prefix "" { policy = "write" } node_prefix "" { policy = "read" }'))
+            old = self.start(*flags)
+            self.await_state(old, "passing")
+            self.server.put("/v1/agent/service/maintenance/kept?enable=true&reason=disk")
+            self.server.rotate(file)
+            (old.folder / "ready").unlink()
+            self.await_state(old, "critical", "maintenance")
+            old.create("ready")
+            self.await_state(old, "maintenance", "passing")
+            old.process.terminate()
+            self.assertEqual(old.exit_code(), 7)
+            self.await_state(old, "critical", "maintenance")
+            new = self.start(*flags)
+            self.await_state(new, "maintenance", "passing")
+            self.server.put("/v1/agent/service/maintenance/kept?enable=false")
+            self.await_state(new, "passing")
+            self.server.rotate(file)
+            new.process.terminate()
+            wait_until(lambda: not self.instances())
 
     def test_old_wrappers_leave_their_successor_alone(self):
         draining = self.start("-id=shared")

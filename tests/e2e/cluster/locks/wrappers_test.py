@@ -10,9 +10,11 @@ import json
 import os
 import pathlib
 import signal
+import subprocess
 import unittest
 from collections.abc import Callable
 
+from closed_server import ClosedServer
 from lease_runner_test import is_running
 from scripted import ScriptedTest
 from server_process import binary, free_port, wait_until
@@ -122,6 +124,24 @@ class InScripts(WrapperTest):
         job.send_signal(signal.SIGUSR1)
         self.assertIn("caught\n", job.stdout)
         self.assertEqual(self.end(job)[0], 0)
+
+    @for_each(*OURS)
+    def test_the_sockets_of_systemd_are_passed_on(self, line: str) -> None:
+        show = "sh -c 'echo pid-$((LISTEN_PID == $$)) <&3' 3<work"
+        self.assert_says(f"LISTEN_FDS=1 LISTEN_PID=$$ exec {line} {show}", 0, "pid-1")
+
+    def test_run_can_leave_the_workers_to_their_master(self) -> None:
+        (self.folder / "master").write_text("""
+            trap 'echo yes >reloaded' USR1
+            trap 'touch worker.finish; wait $!; exit $?' TERM
+            sh work left & sh work worker &
+            while [ -e work ]; do sleep 0.1; done""")
+        job = self.begin("exec conclave run -drain=0s -kill-mode=mixed -service pool -- sh master")
+        workers = [int(self.words_in(f"{name}.pid")[0]) for name in ("left", "worker")]
+        job.send_signal(signal.SIGUSR1)
+        self.words_in("reloaded")
+        job.terminate()
+        self.assertEqual((self.end(job)[0], any(map(is_running, workers))), (0, False))
 
     def test_a_plain_lock_explains_a_timeout_and_its_exit_code(self) -> None:
         job = self.begin("exec conclave lock busy -- sh work busy")
@@ -260,6 +280,45 @@ class InScripts(WrapperTest):
         self.assertEqual([self.end(job) for job in jobs], [(0, "ran")] * 4)
 
 
+class WithATokenFile(WrapperTest):
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.server = cls.enterClassContext(ClosedServer())
+
+    def new_token(self) -> None:
+        rules = [f'{kind}_prefix "" {{ policy = "write" }}' for kind in ("key", "session", "node")]
+        (self.folder / "token").write_text(self.server.token("\n".join(rules) + f"#{next(NAMES)}"))
+
+    def begin(self, script: str) -> subprocess.Popen:
+        return super().begin(f"export CONSUL_HTTP_TOKEN_FILE=token; {script}")
+
+    @for_each(*HOLDERS)
+    def test_a_holder_outlasts_its_token(self, line: str) -> None:
+        self.new_token()
+        job = self.begin(f"exec {line} {self.work}")
+        self.worker()
+        self.server.rotate(self.folder / "token")
+        self.assertTrue(self.is_held())
+        self.finish()
+        self.assertEqual((self.end(job), self.is_held()), ((0, ""), False))
+
+    def test_a_watch_outlasts_its_token(self) -> None:
+        self.new_token()
+        job = self.begin("exec conclave watch -type=key -key=watched echo changed")
+        self.assertEqual(job.stdout.readline(), "changed\n")
+        self.server.rotate(self.folder / "token")
+        for value in "ab":
+            self.server.put("/v1/kv/watched", value)
+            self.assertEqual(job.stdout.readline(), "changed\n")
+
+    def test_the_token_is_kept_if_the_file_has_no_other(self) -> None:
+        for source, command in (("token", "rm token"), ("token", "truncate -s0 token"),
+                                ("<(cat token)", "true")):
+            self.new_token()
+            self.assertEqual(self.shell(
+                f"conclave lock -fair -no-wait -token-file {source} kept -- {command}"), (0, ""))
+
+
 class OnATerminal(WrapperTest):
     def answer(self, shell: TerminalShell) -> None:
         shell.type("yes\n")
@@ -328,6 +387,29 @@ class OnATerminal(WrapperTest):
     @for_each(*ALL)
     def test_a_program_that_catches_sigttou_gets_the_terminal(self, line: str) -> None:
         self.answer_and_end(self.terminal(f"{line} sh screen"))
+
+    @for_each(FLOCK, FAIR, RUN)
+    def test_top_draws_its_screen_and_reads_keys(self, line: str) -> None:
+        shell = self.terminal(f"TERM=vt100 {line} top -w 80")
+        shell.expect("load average")
+        jobs = pathlib.Path(f"/proc/{shell.process.pid}/task/{shell.process.pid}/children")
+        # top discards the input that it has not read when it is resumed.
+        wait_until(lambda: shell.type("q") or not jobs.read_text())
+        self.assertEqual(shell.prompt(), 0)
+
+    @for_each(FAIR)
+    def test_an_orphan_of_the_callers_helper_is_not_work(self, line: str) -> None:
+        (self.folder / "caller").write_text(f"""
+            sh -c 'sh work orphan & exec sh work helper' &
+            until [ -s orphan.pid ]; do sleep 0.1; done
+            exec {line} {self.work}""")
+        shell = self.terminal("sh caller")
+        self.worker()
+        (self.folder / "helper.finish").touch()
+        wait_until(lambda: not is_running(int(self.words_in("helper.pid")[0])))
+        self.finish()
+        self.assertEqual(shell.prompt(), 0)
+        self.assertTrue(is_running(int(self.words_in("orphan.pid")[0])))
 
     @for_each(*ALL)
     def test_a_background_job_stops_at_its_prompt_until_fg(self, line: str) -> None:
