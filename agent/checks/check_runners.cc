@@ -3,10 +3,12 @@
 #include <set>
 #include <utility>
 
+#include "agent/checks/confined_probe.h"
 #include "agent/checks/docker_output.h"
 #include "agent/rules/definitions.h"
 #include "agent/rules/output.h"
 #include "agent/rules/sync_timing.h"
+#include "api/http/probe_target.h"
 #include "base/run/log.h"
 
 namespace conclave::agent {
@@ -138,13 +140,22 @@ CheckRunners::Definition CheckRunners::with_server_name(Definition check) const 
 }
 
 Probe CheckRunners::network_probe(const Definition& check) {
+  if (!api::confined_address(*check)) return direct_probe(check);
+  return [this, check] {
+    return probe_confined(&loop_, with_server_name(check),
+                          [this](const Definition& aimed) { return direct_probe(aimed); });
+  };
+}
+
+Probe CheckRunners::direct_probe(const Definition& check) {
   const std::uint64_t limit =
       output_limit(check->output_max_size, local_.options().output_bytes_max);
   switch (check_type(*check)) {
     case CheckType::http:
       return [this, check, limit] {
-        return probe_http(loop_, with_server_name(check), limit, tls_of(*check, false),
-                          local_.options().check_redirects_same_host);
+        return probe_http(
+            loop_, with_server_name(check), limit, tls_of(*check, false),
+            local_.options().check_redirects_same_host || api::confined_address(*check));
       };
     case CheckType::tcp:
       return [this, check] {

@@ -93,6 +93,7 @@ class CheckRunners final : public CheckObserver {
   using Definition = std::shared_ptr<const api::CheckDefinition>;
   /// A client must offer HTTP/2 in the TLS handshake.
   std::shared_ptr<TlsContext> tls_of(const api::CheckDefinition& check, bool http2);
+  Probe direct_probe(const Definition& check);
   Definition with_server_name(Definition check) const;
   static void stop(Entry& entry);
 

@@ -1,6 +1,8 @@
 #include <utility>
 
 #include "agent/http/registry.h"
+#include "agent/rules/definitions.h"
+#include "api/http/probe_target.h"
 
 namespace conclave::agent {
 
@@ -10,12 +12,40 @@ Task<Result<void>> LocalRegistry::pushed(Result<void> change) {
   co_return change;
 }
 
+/// The local state is checked last, because it may change while the cluster is asked.
+Task<Result<void>> LocalRegistry::authorize(Request request, api::Claim claim) {
+  if (request->cluster != nullptr && is_access_on(context_)) {
+    api::Claim added = claim;
+    if (context_.local.services().contains(added.id)) added.id.clear();
+    std::erase_if(added.check_ids, [this](auto& id) { return context_.checks.has_check(id); });
+    CONCLAVE_CO_TRY(co_await request->cluster->check_claim(request, std::move(added)));
+  }
+  co_return check_registration(*request->caller, context_.local, claim);
+}
+
+/// A server that takes the services of other hosts also confines those that stay local.
+void LocalRegistry::confine(Request request, api::CheckDefinition& check,
+                            const std::string& address) const {
+  if (request->cluster == nullptr || !request->cluster->is_on() ||
+      !api::has_network_target(check) || api::may_probe_anywhere(*request->caller))
+    return;
+  if (const auto known = context_.local.checks().find(check.id);
+      known != context_.local.checks().end()) {
+    api::CheckDefinition stored = known->second.definition;
+    stored.token = check.token;
+    if (stored == check) return;
+  }
+  check.shell = api::confinement_to(address);
+}
+
 Task<Result<std::string>> LocalRegistry::register_service(Request request,
                                                           api::ServiceDefinition service,
                                                           bool replace_checks) {
   note_change(*request, "service.register", service.id.empty() ? service.name : service.id);
-  CONCLAVE_CO_TRY(check_registration(*request->caller, context_.local, service));
+  if (!service.name.empty()) CONCLAVE_CO_TRY(co_await authorize(request, claim_of(service)));
   store_token(context_, *request, service);
+  normalise(service);
+  for (api::CheckDefinition& check : service.checks) confine(request, check, service.address);
   CONCLAVE_CO_TRY(co_await pushed(
       context_.local.register_service(std::move(service), Origin::api, replace_checks)));
   co_return "";
@@ -23,7 +53,16 @@ Task<Result<std::string>> LocalRegistry::register_service(Request request,
 
 Task<Result<void>> LocalRegistry::register_check(Request request, api::CheckDefinition check) {
   note_change(*request, "check.register", check.id.empty() ? check.name : check.id);
-  CONCLAVE_CO_TRY(check_registration(*request->caller, context_.local, check));
+  normalise(check);
+  const auto& services = context_.local.image().services;
+  api::Claim claim{"", check.service_id, {check.id}};
+  if (const auto row = services.find(check.service_id); row != services.end()) {
+    claim.service = row->second.service.service;
+    confine(request, check, row->second.service.address);
+  }
+  // An unknown service gets 404.
+  if (claim.id.empty() || !claim.service.empty())
+    CONCLAVE_CO_TRY(co_await authorize(request, std::move(claim)));
   store_token(context_, *request, check);
   co_return co_await pushed(context_.local.register_check(std::move(check), Origin::api));
 }

@@ -1,10 +1,12 @@
 #include "agent/http/permission.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "agent/rules/definitions.h"
 #include "api/audit/entry.h"
+#include "base/core/text.h"
 #include "base/run/run_on.h"
 
 namespace conclave::agent {
@@ -25,18 +27,32 @@ Result<void> check_owner(const api::Grant& caller, const LocalState& local,
   return caller.check(Resource::node, level, local.image().node.node);
 }
 
-/// True if the caller may register anything, which is always the case without access control.
-bool may_register_all(const api::Grant& caller) {
-  return caller.permissions.allow_all(Resource::service, Level::write) &&
-         caller.permissions.allow_all(Resource::node, Level::write);
+/// The local state tells IDs apart by case, but the catalog that it is copied to does not.
+template <class Rows>
+const Rows::mapped_type* find_ignoring_case(const Rows& rows, const std::string& id) {
+  auto row = rows.find(id);
+  if (row == rows.end())
+    row = std::ranges::find_if(rows, [&](auto& one) { return equal_ignoring_case(one.first, id); });
+  return row == rows.end() ? nullptr : &row->second;
 }
 
-/// The check that a registration would replace may belong to another service or to the node.
-Result<void> check_replaced(const api::Grant& caller, const LocalState& local,
-                            const std::string& check_id) {
-  const auto replaced = local.image().checks.find(check_id);
-  if (replaced == local.image().checks.end()) return {};
-  return check_owner(caller, local, replaced->second.check, Level::write);
+api::Owners owners_in(const LocalImage& image) {
+  using Owner = std::optional<std::string>;
+  const auto of_instance = [&image](const std::string& id) {
+    const LocalService* row = find_ignoring_case(image.services, id);
+    return row == nullptr ? Owner() : row->service.service;
+  };
+  const auto of_check = [&image](const std::string& id) {
+    const LocalCheck* row = find_ignoring_case(image.checks, id);
+    return row == nullptr ? Owner() : row->check.service_name;
+  };
+  const auto of_name = [&image](const std::string& name) {
+    for (const auto& [id, row] : image.services) {
+      if (equal_ignoring_case(row.service.service, name)) return Owner(row.service.service);
+    }
+    return Owner();
+  };
+  return {image.node.node, of_instance, of_check, of_name};
 }
 
 /// Wraps an endless response body, and ends it when the client loses read permission.
@@ -113,37 +129,19 @@ Task<Result<api::SharedGrant>> permit(AgentContext* context, Need need, std::str
   co_return caller;
 }
 
-Result<void> check_registration(const api::Grant& caller, const LocalState& local,
-                                const api::ServiceDefinition& service) {
-  if (may_register_all(caller)) return {};
-  api::ServiceDefinition named = service;
-  normalise(named);
-  if (named.name.empty()) return {};  // The handler returns 400.
-  CONCLAVE_TRY(caller.check(Resource::service, Level::write, named.name));
-  const auto replaced = local.image().services.find(named.id);
-  if (replaced != local.image().services.end()) {
-    const std::string& name = replaced->second.service.service;
-    CONCLAVE_TRY(caller.check(Resource::service, Level::write, name));
-  }
-  for (const api::CheckDefinition& check : named.checks) {
-    CONCLAVE_TRY(check_replaced(caller, local, check.id));
-  }
-  return {};
+api::Claim claim_of(api::ServiceDefinition service) {
+  normalise(service);
+  api::Claim claim{service.name, service.id};
+  for (const api::CheckDefinition& check : service.checks) claim.check_ids.push_back(check.id);
+  return claim;
 }
 
 Result<void> check_registration(const api::Grant& caller, const LocalState& local,
-                                const api::CheckDefinition& check) {
-  if (may_register_all(caller)) return {};
-  api::CheckDefinition named = check;
-  normalise(named);
-  if (named.service_id.empty()) {
-    CONCLAVE_TRY(caller.check(Resource::node, Level::write, local.image().node.node));
-  } else {
-    const auto service = local.image().services.find(named.service_id);
-    if (service == local.image().services.end()) return {};  // The handler returns 404.
-    CONCLAVE_TRY(caller.check(Resource::service, Level::write, service->second.service.service));
-  }
-  return check_replaced(caller, local, named.id);
+                                const api::Claim& claim) {
+  CONCLAVE_TRY(claim.service.empty()
+                   ? caller.check(Resource::node, Level::write, local.image().node.node)
+                   : api::check_name(caller, Resource::service, claim.service));
+  return api::check_claim(caller, owners_in(local.image()), claim);
 }
 
 bool may_see(const api::Grant& caller, const api::NodeService& service) {

@@ -10,6 +10,7 @@
 
 #include "agent/http/routes.h"
 #include "api/acl/grant.h"
+#include "api/acl/ownership.h"
 #include "api/http/message.h"
 #include "api/model/agent_check.h"
 #include "api/model/agent_service.h"
@@ -59,12 +60,10 @@ Result<void> check_need(const Need& need, const api::Grant& caller, const LocalS
 Task<Result<api::SharedGrant>> permit(AgentContext* context, Need need, std::string token,
                                       std::string rest);
 
-/// Authorizes a registration. The caller also needs write permission on any service or check that
-/// the registration replaces.
+api::Claim claim_of(api::ServiceDefinition service);
+/// Authorizes a registration against the local state.
 Result<void> check_registration(const api::Grant& caller, const LocalState& local,
-                                const api::ServiceDefinition& service);
-Result<void> check_registration(const api::Grant& caller, const LocalState& local,
-                                const api::CheckDefinition& check);
+                                const api::Claim& claim);
 
 bool may_see(const api::Grant& caller, const api::NodeService& service);
 bool may_see(const api::Grant& caller, const api::HealthCheck& check);

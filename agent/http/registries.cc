@@ -73,8 +73,8 @@ Task<Result<std::string>> Registries::register_service(api::ServiceDefinition se
       !co_await request_.cluster->takes_registrations())
     co_return co_await local_.register_service(&request_, std::move(service), replace_checks);
   const bool replaces_local = context_.local.services().contains(id);
-  if (replaces_local)
-    CONCLAVE_CO_TRY(check_registration(*request_.caller, context_.local, service));
+  if (replaces_local && !service.name.empty())
+    CONCLAVE_CO_TRY(check_registration(*request_.caller, context_.local, claim_of(service)));
   auto warning =
       co_await request_.cluster->register_service(&request_, std::move(service), replace_checks);
   if (!warning || !replaces_local) co_return warning;

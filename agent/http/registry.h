@@ -61,6 +61,8 @@ class ClusterRegistry : public Registry {
   /// The setting agentless.services. Without it, the registry only serves known IDs. Any loop.
   virtual bool is_on() const = 0;
   virtual Task<bool> takes_registrations() = 0;
+  /// Checks a local registration, whose IDs would hide those of the cluster on this server.
+  virtual Task<Result<void>> check_claim(Request request, api::Claim claim) = 0;
   /// Returns the IDs of those services that the cluster has under the same name.
   virtual Task<std::vector<std::string>> known_among(std::vector<IdAndName> services) = 0;
 };
@@ -89,6 +91,8 @@ class LocalRegistry final : public Registry {
   Task<Result<void>> await_change(Request request, api::NodeService known, Nanos timeout) override;
 
  private:
+  Task<Result<void>> authorize(Request request, api::Claim claim);
+  void confine(Request request, api::CheckDefinition& check, const std::string& address) const;
   Task<Result<void>> pushed(Result<void> change);
 
   AgentContext& context_;

@@ -11,7 +11,10 @@ namespace conclave::agent {
 Result<void> LocalState::enable_maintenance(const std::string& service_id, std::string reason,
                                             std::string token) {
   if (!service_id.empty() && !services_.contains(service_id)) return unknown_service(service_id);
-  if (checks_.contains(maintenance_id(service_id))) return {};
+  if (const auto known = checks_.find(maintenance_id(service_id)); known != checks_.end()) {
+    if (known->second.definition.service_id == service_id) return {};
+    drop_check(maintenance_id(service_id));  // Another instance has taken the ID.
+  }
   CONCLAVE_TRY(
       put_check(maintenance_check(service_id, std::move(reason), std::move(token)), Source::api));
   log_info("agent", "Entered maintenance mode: {}",

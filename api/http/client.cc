@@ -255,6 +255,23 @@ void follow(ClientRequest& request, int status) {
   request.body.clear();
 }
 
+/// A server that knows itself by the request's Host header redirects to that name. If `next` has
+/// it, this aims the request at the same address as before, and returns true.
+bool follow_on_same_address(ClientRequest& request, const Url& from, const Url& next) {
+  for (const Header& header : request.headers) {
+    if (!equal_ignoring_case(header.name, "Host")) continue;
+    const auto named = parse_url(from.scheme + "://" + header.value);
+    if (!named || !equal_ignoring_case(named->host, next.host)) return false;
+    if (next.port != from.port || next.scheme != from.scheme) {
+      std::erase_if(request.headers, is_for_one_host);
+      request.headers.push_back({"Host", next.authority});
+    }
+    request.url = next.scheme + "://" + join_host_port(from.host, next.port) + next.target;
+    return true;
+  }
+  return false;
+}
+
 // NOLINTNEXTLINE(*-coroutine-parameters): a loop outlives its tasks.
 Task<void> call_and_stop(Loop& loop, ClientRequest request,
                          std::optional<Result<ClientResponse>>* result) {
@@ -299,6 +316,7 @@ Task<Result<ClientResponse>> http_call(Loop& loop, ClientRequest request) {
                      Error{ErrorCode::denied, "unsupported protocol scheme \"unix\""});
     }
     if (next && !request.redirects_leave_host && !equal_ignoring_case(next->host, url->host)) {
+      if (request.redirects_leave_tls && follow_on_same_address(request, *url, *next)) continue;
       co_return fail(doing(request.method, request.url),
                      Error{ErrorCode::denied, "redirects to other hosts are not allowed"});
     }

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "api/codec/json_value.h"
+#include "api/model/agentless.h"
 #include "base/core/text.h"
 #include "daemon/agentless/definitions.h"
 #include "daemon/request/authorization/permissions.h"
@@ -13,6 +14,7 @@
 #include "daemon/tables/agentless/check_definitions.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/nodes.h"
+#include "daemon/tables/services.h"
 
 namespace conclave::daemon::agentless {
 namespace {
@@ -66,6 +68,22 @@ Result<void> check_node_name(const ServerSettings& settings, const ReadRows& row
   return refuse("Invalid Node: the name agentless is reserved for services without an agent");
 }
 
+/// The node looks like a leftover to a cleanup script, and no agent would restore its instances.
+Result<void> check_node_removal(const ServerSettings& settings, const ReadRows& rows,
+                                const api::Node& node) {
+  const bool is_meant = node.id.empty() ? is_named_agentless(node.node)
+                                        : equal_ignoring_case(node.id, api::agentless_node_id);
+  if (!is_meant || !settings.agentless_services || !has_agentless_node(rows)) return {};
+  Result<void> allowed;
+  visit_node_services(rows, api::agentless_node, [&](const api::NodeService&) {
+    allowed = refuse(
+        "Invalid Node: agentless holds all services without an agent; deregister them by "
+        "ServiceID, or turn agentless.services off first");
+    return false;
+  });
+  return allowed;
+}
+
 /// The node as the transaction leaves it.
 std::optional<api::Node> node_after(const ReadRows& rows, const Txn& txn, const std::string& name) {
   std::optional<api::Node> node = find_node(rows, name);
@@ -87,7 +105,8 @@ bool has_definition(const api::HealthCheck& check) { return describes_a_check(ch
 
 void keep_probed_status(const ReadRows& rows, const std::string& node, api::HealthCheck& check) {
   if (!check.status.empty() || !check.definition.ttl.empty()) return;
-  const auto before = find_check(rows, node, check.check_id.empty() ? check.name : check.check_id);
+  auto before = find_check(rows, node, check.check_id.empty() ? check.name : check.check_id);
+  if (before) before->definition.session_name = check.definition.session_name;  // Confinement.
   if (!before || before->definition != check.definition || before->service_id != check.service_id ||
       !definition_version(rows, *before))
     return;
@@ -130,6 +149,8 @@ Result<std::string> check_catalog_write(AccessContext& context, const Txn& txn,
   std::string warning;
   bool has_seen_json = false;
   for (const CatalogOp& op : txn.catalog_ops) {
+    if (op.node && (op.verb == CatalogVerb::remove || op.verb == CatalogVerb::remove_cas))
+      CONCLAVE_TRY(check_node_removal(*context.settings, state.rows(), *op.node));
     if (!op.adds_to_state()) continue;
     if (op.node) CONCLAVE_TRY(check_node_name(*context.settings, state.rows(), op.node->node));
     const bool runs_checks = context.settings->external_checks;
@@ -145,6 +166,11 @@ Result<std::string> check_catalog_write(AccessContext& context, const Txn& txn,
     CONCLAVE_TRY(check_external(*op.check));
   }
   return warning;
+}
+
+Result<void> check_catalog_write(AccessContext& context, const Deregister& command) {
+  if (!command.service_id.empty() || !command.check_id.empty()) return {};
+  return check_node_removal(*context.settings, whole_state(context).rows(), {.node = command.node});
 }
 
 void keep_probed_statuses(AccessContext& context, Register& command) {

@@ -22,6 +22,8 @@ Result<std::string> check_catalog_write(AccessContext& context, const Register& 
                                         std::string_view json);
 Result<std::string> check_catalog_write(AccessContext& context, const Txn& txn,
                                         std::string_view json);
+/// Refuses to remove the node `agentless` with its instances while the setting is on.
+Result<void> check_catalog_write(AccessContext& context, const Deregister& command);
 
 /// Gives each check without a Status its stored one, if the cluster probes it by the same
 /// definition. Otherwise a tool that repeats its registrations would make healthy checks flap.

@@ -163,7 +163,8 @@ Result<api::CheckDefinition> external_definition(const api::HealthCheck& row) {
               .h2ping = given.h2ping,
               .h2ping_use_tls = given.h2ping_use_tls,
               .tls_server_name = given.tls_server_name,
-              .tls_skip_verify = given.tls_skip_verify};
+              .tls_skip_verify = given.tls_skip_verify,
+              .shell = given.session_name};
   for (const DurationField& field : duration_fields) {
     if ((given.*field.text).empty()) continue;
     const Result<Nanos> duration = parse_duration(given.*field.text);

@@ -9,10 +9,12 @@
 #include <vector>
 
 #include "agent/rules/status.h"
+#include "api/acl/ownership.h"
 #include "api/model/agent_check.h"
 #include "api/model/agent_service.h"
 #include "api/model/agentless.h"
 #include "daemon/agentless/heartbeats.h"
+#include "daemon/command/command.h"
 #include "daemon/request/context.h"
 #include "daemon/request/requester.h"
 
@@ -23,6 +25,12 @@ struct Access {
   AccessContext* context;
   const Requester* requester;
 };
+
+// --- confinement.cc
+
+/// Confines the probes of a registration or transaction, unless the client may probe anywhere. A
+/// definition that is stored already stays as it is. Denies a target that is plainly out of bounds.
+Task<Result<void>> confine_probes(Access access, CommandBody* body);
 
 // --- writes.cc
 
@@ -46,6 +54,15 @@ Task<Result<void>> send_heartbeat(Access access, Heartbeats* heartbeats, std::st
 /// Reads this server's state without a permission check. nullopt if the node is not the cluster's.
 std::optional<api::NodeService> stored_service(AccessContext& context, const std::string& id);
 std::optional<api::HealthCheck> stored_check(AccessContext& context, const std::string& id);
+
+/// Returns the ID that the client's instance or check has if it is a second replica.
+std::string replica_id(Access access, const std::string& id);
+/// Returns what the client means by an ID: its own replica's, if it has one.
+std::optional<api::NodeService> meant_service(Access access, const std::string& id);
+std::optional<api::HealthCheck> meant_check(Access access, const std::string& id);
+/// Denies a registration with this server's own agent that would hide another owner's IDs.
+Result<void> check_local_claim(AccessContext& context, const api::Grant& grant,
+                               const api::Claim& claim);
 
 Task<Result<std::optional<api::AgentInstance>>> read_instance(Access access, std::string id);
 Task<Result<std::vector<api::AgentInstance>>> read_instances(Access access, std::string name);

@@ -4,6 +4,7 @@
 
 #include "base/core/text.h"
 #include "daemon/agentless/operations.h"
+#include "daemon/request/authorization/command_permissions.h"
 #include "daemon/request/path.h"
 #include "daemon/request/read.h"
 #include "daemon/request/removals/wait.h"
@@ -85,6 +86,12 @@ Task<Result<api::AgentListing>> list_rows(Access access, Table table, std::strin
   co_return api::AgentListing{text->substr(0, text->size() - 1), text->back() == '1'};
 }
 
+bool may_write(Access access, const std::string& service) {
+  return check_permission(*access.context, *access.requester, api::Resource::service,
+                          api::Level::write, service)
+      .has_value();
+}
+
 }  // namespace
 
 std::optional<api::NodeService> stored_service(AccessContext& context, const std::string& id) {
@@ -99,10 +106,36 @@ std::optional<api::HealthCheck> stored_check(AccessContext& context, const std::
   return find_check(state.rows(), api::agentless_node, id);
 }
 
+std::string replica_id(Access access, const std::string& id) {
+  return id + api::replica_separator + access.requester->address;
+}
+
+std::optional<api::NodeService> meant_service(Access access, const std::string& id) {
+  auto own = stored_service(*access.context, replica_id(access, id));
+  if (own && may_write(access, own->service)) return own;
+  return stored_service(*access.context, id);
+}
+
+std::optional<api::HealthCheck> meant_check(Access access, const std::string& id) {
+  auto own = stored_check(*access.context, replica_id(access, id));
+  if (own && may_write(access, own->service_name)) return own;
+  return stored_check(*access.context, id);
+}
+
+Result<void> check_local_claim(AccessContext& context, const api::Grant& grant,
+                               const api::Claim& claim) {
+  const ReadSnapshot state = whole_state(context);
+  if (!has_agentless_node(state.rows())) return {};
+  api::Owners owners = owners_on(state.rows(), std::string(api::agentless_node));
+  owners.node = context.settings->node_name;
+  return api::check_claim(grant, owners, claim);
+}
+
 Task<Result<std::optional<api::AgentInstance>>> read_instance(Access access, std::string id) {
   AccessContext& context = *access.context;
-  if (!context.settings->agentless_services && !stored_service(context, id)) co_return std::nullopt;
+  if (!context.settings->agentless_services && !meant_service(access, id)) co_return std::nullopt;
   CONCLAVE_CO_TRY(co_await await_best_state(access));
+  if (const auto meant = meant_service(access, id)) id = meant->id;
   const std::uint64_t job = UnfinishedRemovals(whole_state(context).rows())
                                 .job_of_stored(service_key(api::agentless_node, id));
   if (job != 0) CONCLAVE_CO_TRY(co_await await_removal(&context, job));

@@ -9,6 +9,7 @@
 #include "api/model/agent_catalog.h"
 #include "base/core/text.h"
 #include "daemon/agentless/catalog_writes.h"
+#include "daemon/agentless/operations.h"
 #include "daemon/federation/federation.h"
 #include "daemon/http/bodies.h"
 #include "daemon/http/federation/routing.h"
@@ -166,6 +167,10 @@ Task<api::Response> commit_body(ServerContext* context, Requester requester, api
                                 CommandBody body, api::FieldWarnings warnings = {}) {
   auto command = make_command(request, std::move(body));
   if (!command.has_value()) co_return api::error_response(command.error());
+  if (context->settings->external_checks) {
+    const auto confined = co_await agentless::confine_probes({context, &requester}, &command->body);
+    if (!confined) co_return api::error_response(confined.error());
+  }
   auto place = place_of(request);
   if (!place) {
     const auto outcome =
@@ -254,6 +259,8 @@ Task<api::Response> catalog::deregister_node(ServerContext* context, Requester r
                                              api::Request request, std::string) {
   auto command = parse_deregister(request.body, *context->settings);
   if (!command.has_value()) return refuse_or_pass_on(context, std::move(request), command.error());
+  if (const auto allowed = agentless::check_catalog_write(*context, *command); !allowed)
+    return answered(api::error_response(allowed.error()));
   return commit_body(context, std::move(requester), std::move(request), std::move(*command));
 }
 

@@ -8,6 +8,7 @@
 
 #include "api/codec/writer.h"
 #include "daemon/agentless/catalog_writes.h"
+#include "daemon/agentless/operations.h"
 #include "daemon/http/bodies.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
@@ -150,6 +151,10 @@ Task<api::Response> txn::run(ServerContext* context, Requester requester, api::R
   agentless::keep_probed_statuses(*context, parsed->txn);
   auto command = make_command(request, std::move(parsed->txn));
   if (!command.has_value()) co_return api::error_response(command.error());
+  if (context->settings->external_checks) {
+    const auto confined = co_await agentless::confine_probes({context, &requester}, &command->body);
+    if (!confined) co_return api::error_response(confined.error());
+  }
   auto outcome =
       co_await commit_to_catalog(context, &requester, std::move(*command), &parsed->warnings);
   if (!outcome.has_value()) co_return api::error_response(outcome.error());

@@ -153,6 +153,7 @@ StateFacts scan_state(const ReadRows& stored, Nanos now) {
   StateFacts facts{.feature_level = read_meta(rows).feature_level};
   scan_members(rows, facts);
   scan_health(rows, facts);
+  facts.shared_ids = find_shared_ids(rows, now);
   scan_jobs(rows, now, facts);
   scan_queues_and_locks(rows, facts);
   for (const LockKind kind : lock_kinds) {

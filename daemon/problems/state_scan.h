@@ -52,6 +52,14 @@ struct LockFacts {
   Nanos oldest_waiter_at{};
 };
 
+/// The latest move of one of a service's IDs, away from an address that may have been in use.
+struct SharedId {
+  std::string service;
+  std::string id;
+  std::string from;
+  std::string to;
+};
+
 struct StateFacts {
   std::uint64_t feature_level = 0;  ///< 0 = the state was not scanned.
   std::uint64_t agents = 0;
@@ -63,6 +71,7 @@ struct StateFacts {
   std::vector<FailingCheck> node_checks = {};  ///< One for each node; no serfHealth or maintenance.
   std::vector<FailingService> failing_services = {};
   std::vector<FailingOnceJob> jobs = {};
+  std::vector<SharedId> shared_ids = {};
   std::vector<QueueFacts> queues = {};
   std::vector<LockFacts> locks = {};       ///< Those with waiters.
   std::vector<std::string> withheld = {};  ///< The kinds of locks in a grace period.
@@ -70,5 +79,6 @@ struct StateFacts {
 
 /// `now` is Unix time.
 StateFacts scan_state(const ReadRows& stored, Nanos now);
+std::vector<SharedId> find_shared_ids(const ReadRows& rows, Nanos now);
 
 }  // namespace conclave::daemon::problems

@@ -17,6 +17,7 @@
 #include "daemon/tables/checks.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/row.h"
+#include "daemon/tables/services.h"
 
 namespace conclave::daemon {
 namespace {
@@ -114,13 +115,16 @@ std::string register_agentless(Step& step, Register command) {
   const std::string node(api::agentless_node);
   if (std::string error = ensure_agentless_node(step, command.node.datacenter); !error.empty())
     return error;
+  bool has_moved = false;  // Results for the old address say nothing about the new one.
   if (command.service) {
     if (std::string error = complete_service(*command.service); !error.empty()) return error;
+    const auto before = find_service(step.rows(), node, command.service->id);
+    has_moved = step.has_atomic_steps() && before && before->address != command.service->address;
     ensure_service(step, node, *command.service);
   }
   for (api::HealthCheck& check : command.checks) {
     if (std::string error = complete_check(check, node); !error.empty()) return error;
-    keep_result(step.rows(), check);
+    if (!has_moved) keep_result(step.rows(), check);
     if (std::string error = ensure_check(step, check); !error.empty()) return error;
   }
   const auto& definitions = command.agentless->definitions;

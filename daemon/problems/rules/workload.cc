@@ -74,6 +74,13 @@ Cases checks_not_run(const Facts& facts) {
 
 Cases agentless_name_taken(const Facts& facts) { return only_if(facts.agentless.is_name_taken); }
 
+Cases instance_id_shared(const Facts& facts) {
+  Cases cases;
+  for (const SharedId& one : facts.state.shared_ids)
+    cases.push_back({one.service, {one.id, one.to, one.from}});
+  return cases;
+}
+
 Cases job_failed(const Facts& facts) {
   Cases cases;
   for (const FailingOnceJob& job : facts.state.jobs) {
@@ -148,6 +155,12 @@ constexpr Rule workload_table[] = {
      "Another node has the name agentless, so each service still belongs to the server that "
      "registered it.",
      "Rename or deregister that node.", "conclave why agentless"},
+    {"instance_id_shared", Severity::warning, Kind::service, instance_id_shared,
+     "Replicas of {0} seem to share the ID {1}: {2} has replaced {3}, and either can deregister "
+     "the other.",
+     "Give each replica its own ID, such as the service's name with its host's. In Spring, set "
+     "spring.cloud.consul.discovery.instance-id.",
+     "conclave why {0}", Audience::readers},
     {"job_failed", Severity::warning, Kind::job, job_failed, "The latest run of job {0}{1} {2}.",
      "Fix the cause, and run the job with its usual flags and -retry. If it is no longer needed, "
      "run `conclave once -forget {word}`.",

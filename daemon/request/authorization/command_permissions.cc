@@ -12,9 +12,11 @@
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/authorization/value_permissions.h"
 #include "daemon/tables/checks.h"
+#include "daemon/tables/key.h"
 #include "daemon/tables/locks.h"
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/prepared_queries.h"
+#include "daemon/tables/row.h"
 #include "daemon/tables/services.h"
 #include "daemon/tables/sessions.h"
 
@@ -24,6 +26,9 @@ namespace {
 
 using api::Level;
 using api::Resource;
+
+/// A registration is denied if this many instances of its name all belong to others.
+constexpr std::size_t compared_spellings_max = 256;
 
 /// A generic denial, for the cases in which Consul gives no details.
 std::unexpected<Error> denied() { return fail(ErrorCode::denied, "Permission denied"); }
@@ -40,7 +45,7 @@ std::string_view id_of(const api::HealthCheck& check) {
 
 /// Whether the registration would modify the existing node.
 bool changes(const api::Node& wanted, const api::Node& known) {
-  return wanted.id != known.id || wanted.address != known.address ||
+  return wanted.node != known.node || wanted.id != known.id || wanted.address != known.address ||
          wanted.datacenter != known.datacenter ||
          wanted.tagged_addresses != known.tagged_addresses || wanted.meta != known.meta;
 }
@@ -114,12 +119,12 @@ class CommandRules {
     const api::Node& node = command.node;
     if (command.service) CONCLAVE_TRY(write(Resource::service, command.service->service));
     if (!command.agentless) CONCLAVE_TRY(check_node(node, command.skip_node_update));
-    if (command.service) CONCLAVE_TRY(check_replaced(node.node, *command.service));
+    if (command.service) CONCLAVE_TRY(claim_instance(node.node, *command.service));
     for (const api::HealthCheck& one : command.checks) {
       const bool is_of_service = command.service && !one.service_id.empty() &&
                                  equal_ignoring_case(one.service_id, id_of(*command.service));
       if (!is_of_service) CONCLAVE_TRY(check_place(node.node, one));
-      CONCLAVE_TRY(check_replaced(node.node, one));
+      CONCLAVE_TRY(claim_check(node.node, one, is_of_service ? command.service->service : ""));
     }
     return {};
   }
@@ -151,7 +156,8 @@ class CommandRules {
                                                                             : denied();
   }
   Result<void> check(const WriteQuery& command) {
-    if (has_owner(command.query)) CONCLAVE_TRY(write(Resource::query, command.query.name));
+    if (has_owner(command.query))
+      CONCLAVE_TRY(api::check_name(grant_, Resource::query, command.query.name));
     if (command.op == QueryOp::create) return {};
     const auto known = find_query(state(), command.query.id);
     return known ? check_known_query(*known) : Result<void>();
@@ -202,9 +208,11 @@ class CommandRules {
   Result<void> check(const CatalogOp& op) {
     if (op.verb == CatalogVerb::get) return {};  // Results are filtered.
     if (op.node) return check_node_op(*op.node);
-    if (op.service) return check_service_op(op.service_node, *op.service);
-    if (op.check) return check_check_op(*op.check);
-    return {};
+    if (op.service) CONCLAVE_TRY(check_service_op(op.service_node, *op.service));
+    if (op.check) CONCLAVE_TRY(check_check_op(*op.check));
+    if (!op.adds_to_state()) return {};
+    if (op.service) return claim_instance(op.service_node, *op.service);
+    return op.check ? claim_check(op.check->node, *op.check, "") : Result<void>();
   }
   Result<void> check_node_op(const api::Node& node) {
     if (!node.node.empty()) CONCLAVE_TRY(write(Resource::node, node.node));
@@ -224,7 +232,9 @@ class CommandRules {
   /// Registering a service needs no write permission on the node if the node stays unchanged.
   Result<void> check_node(const api::Node& node, bool is_left_alone) {
     if (grant_.allows(Resource::node, Level::write, node.node)) {
-      return is_left_alone ? Result<void>() : check_former_name(node);
+      // A node that does not exist is written in spite of SkipNodeUpdate.
+      return is_left_alone && find_node(state(), node.node) ? Result<void>()
+                                                            : check_former_name(node);
     }
     const auto known = find_node(state(), node.node);
     if (known && (is_left_alone || !changes(node, *known))) return {};
@@ -237,21 +247,31 @@ class CommandRules {
     return known ? write(Resource::node, known->node) : Result<void>();
   }
 
-  /// The service ID may already belong to an instance of another service.
-  Result<void> check_replaced(const std::string& node, const api::NodeService& service) {
+  Result<void> claim_instance(const std::string& node, const api::NodeService& service) {
     if (grant_.permissions.allow_all(Resource::service, Level::write)) return {};
-    const auto known = find_service(state(), node, id_of(service));
-    const bool may = !known || grant_.allows(Resource::service, Level::write, known->service);
-    return may ? Result<void>() : denied();
+    const std::string id(id_of(service));
+    const api::Owners owners = owners_on(state(), node);
+    if (service.service.empty() || owners.of_instance(id) == service.service) return {};
+    CONCLAVE_TRY(api::check_name(grant_, Resource::service, service.service));
+    CONCLAVE_TRY(check_spelling(service.service));
+    return api::check_claim(grant_, owners, {service.service, id});
   }
-  /// The check ID may already be in use: a service check must not replace a node check.
-  Result<void> check_replaced(const std::string& node, const api::HealthCheck& check) {
-    if (grant_.permissions.allow_all(Resource::service, Level::write) &&
-        grant_.permissions.allow_all(Resource::node, Level::write)) {
-      return {};
-    }
-    const auto known = find_check(state(), node, id_of(check));
-    return !known || check_owner(*known) ? Result<void>() : denied();
+  /// `service` is the name of the check's instance, if the same command registers it.
+  Result<void> claim_check(const std::string& node, const api::HealthCheck& check,
+                           const std::string& service) {
+    return api::check_claim(grant_, owners_on(state(), node),
+                            {service, check.service_id, {std::string(id_of(check))}});
+  }
+  /// All spellings of a name are one service, so the token must own one of its instances.
+  Result<void> check_spelling(const std::string& name) {
+    Result<void> allowed;
+    std::size_t seen = 0;
+    visit_instances(state(), name, [&](const ServiceRef& ref) {
+      if (const auto other = find_service(state(), ref.node, ref.id))
+        allowed = write(Resource::service, other->service);
+      return !allowed && ++seen < compared_spellings_max;
+    });
+    return allowed;
   }
 
   /// Requires write permission on the node or service that the check will belong to.
@@ -294,6 +314,29 @@ bool may_read_result(const api::Grant& grant, const CatalogResult& result) {
 }
 
 }  // namespace
+
+api::Owners owners_on(const ReadRows& rows, const std::string& node) {
+  using Owner = std::optional<std::string>;
+  const auto of_instance = [&rows, node](const std::string& id) {
+    const auto row = find_service(rows, node, id);
+    return row ? row->service : Owner();
+  };
+  const auto of_check = [&rows, node](const std::string& id) {
+    const auto row = find_check(rows, node, id);
+    if (!row) return Owner();
+    return Owner(row->service_id.empty() ? "" : row->service_name);
+  };
+  const auto of_name = [&rows, node, of_instance](const std::string& name) {
+    Owner owner;
+    visit_rows<ServiceRef>(rows, name_key(Table::services_by_name, name, node),
+                           [&](const ServiceRef& ref) {
+                             owner = of_instance(ref.id);
+                             return false;
+                           });
+    return owner;
+  };
+  return {node, of_instance, of_check, of_name};
+}
 
 Result<void> check_command(AccessContext& context, const Requester& requester,
                            const Command& command, std::vector<TxnError>& denials) {

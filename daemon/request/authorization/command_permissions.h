@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "api/acl/grant.h"
+#include "api/acl/ownership.h"
 #include "base/core/result.h"
 #include "daemon/command/command.h"
 #include "daemon/request/context.h"
@@ -32,5 +33,8 @@ void note_changes(const Requester& requester, const CommandBody& body);
 void note_refusal(const Requester& requester);
 /// Records the command's revision, if it changed anything.
 void note_outcome(const Requester& requester, const Result<Outcome>& outcome);
+
+/// Who owns the IDs on a node of the catalog. `rows` must outlive the result.
+api::Owners owners_on(const ReadRows& rows, const std::string& node);
 
 }  // namespace conclave::daemon

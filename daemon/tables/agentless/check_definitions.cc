@@ -58,4 +58,10 @@ std::optional<std::uint64_t> definition_version(const ReadRows& rows,
   return hash64(api::encode_record(check.definition), seed);
 }
 
+bool finds_nothing(const api::HealthCheck& check) {
+  if (check.status != "critical") return false;
+  if (check.type == "ttl") return check.output.starts_with("TTL expired");
+  return !check.output.starts_with("HTTP ") && check.output.contains("dial ");
+}
+
 }  // namespace conclave::daemon

@@ -36,4 +36,7 @@ bool describes_a_check(const api::HealthCheckDefinition& definition);
 std::optional<std::uint64_t> definition_version(const ReadRows& rows,
                                                 const api::HealthCheck& check);
 
+/// Whether the result shows no process at all: it sends no heartbeat, or takes no connection.
+bool finds_nothing(const api::HealthCheck& check);
+
 }  // namespace conclave::daemon

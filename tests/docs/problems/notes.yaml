@@ -209,6 +209,11 @@ problems:
     agentless_name_taken:
       when: >-
         `agentless.services` is set, but another node has the name `agentless`.
+    instance_id_shared:
+      when: >-
+        In the last hour, a registration without an agent moved an ID away from an address that no
+        check had found dead. Ignore it if the instance has really moved. It ends when the
+        [replicas](../use/register.md#replicas-that-share-an-id) have their own IDs.
     job_failed:
       when: >-
         The latest run of a `once` job failed, or lost its lock. Only `-retry` runs it again in that

@@ -38,6 +38,17 @@ class Workload(AdviceCase):
         self.put("catalog/deregister", {"Node": "lost"})
         self.ends("node_without_agent")
 
+    @follows("instance_id_shared")
+    def test_replicas_with_one_id(self) -> None:
+        restart(self.start(), agentless={"services": True})
+        replicas = [{"Name": "orders", "Address": f"127.0.0.{n}"} for n in (8, 9)]
+        for replica in replicas:
+            self.put("agent/service/register", replica)
+        self.follow("instance_id_shared", shows="orders")
+        for replica in replicas:
+            self.put("agent/service/register", {**replica, "ID": f"orders-{replica['Address']}"})
+        self.ends("instance_id_shared")
+
     @follows("job_failed", "job_missed", "dead_letters")
     def test_jobs_and_tasks_that_failed(self) -> None:
         self.start()

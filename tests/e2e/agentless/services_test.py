@@ -197,7 +197,7 @@ class OneServer(Case):
             self.assertIn('{"CheckID":"service:shop","ServiceID":"shop"}', shown)
         for_consul = self.ok(server.get("/v1/snapshot?format=consul")).body
 
-        self.ok(server.put("/v1/catalog/deregister", {"Node": "agentless"}))
+        self.ok(server.put("/v1/catalog/deregister", {"Node": "agentless", "ServiceID": "shop"}))
         eventually(lambda: metric(server, "checks") == 0, "the check still runs")
         backend.status = 500
         self.ok(server.put("/v1/snapshot", saved))

@@ -184,9 +184,11 @@ TEST_F(AgentPermissions, registration_cannot_overwrite_other_services) {
   const std::string other = R"(service "other" { policy = "write" })";
   const std::string target = with("/v1/agent/service/register", other);
   expect_error(put(target, R"({"Name":"other","ID":"web"})"), 403,
-               denied("'service:write' on \"web\""));
+               "Permission denied: the service ID \"web\" belongs to a service or node that this "
+               "token may not write; choose another ID");
   expect_error(put(target, R"({"Name":"other","Check":{"CheckID":"n","TTL":"1h"}})"), 403,
-               denied("'node:write' on \"n1\""));
+               "Permission denied: the check ID \"n\" belongs to a service or node that this token "
+               "may not write; choose another ID");
 }
 
 TEST_F(AgentPermissions, registration_stores_the_token_of_its_request) {

@@ -76,10 +76,12 @@ TEST_F(AccessTest, registration_needs_permission_for_everything_it_changes) {
             denied("web", "node:write' on \"hidden\""));
   // An instance of another service under the same id.
   EXPECT_EQ(put_as_web("register", node + R"(,"Service":{"ID":"hidden","Service":"web"}})"),
-            "403 Permission denied");
+            "403 Permission denied: the service ID \"hidden\" belongs to a service or node that "
+            "this token may not write; choose another ID");
   // A check of this service that would replace another service's check.
   EXPECT_EQ(put_as_web("register", node + R"(,"Check":{"CheckID":"hidden","ServiceID":"web"}})"),
-            "403 Permission denied");
+            "403 Permission denied: the check ID \"hidden\" belongs to a service or node that this "
+            "token may not write; choose another ID");
   EXPECT_EQ(put_as_web("deregister", R"({"Node":"hidden","ServiceID":"hidden"})"),
             denied("web", "service:write' on \"hidden\""));
   EXPECT_EQ(put_as_web("deregister", R"({"Node":"hidden","ServiceID":"none"})"),

@@ -189,6 +189,8 @@ const Cause causes[] = {
      "cannot run 2 checks of node db"},
     {"agentless_name_taken", "", [](Facts& f) { f.agentless.is_name_taken = true; },
      "Another node has the name agentless"},
+    {"instance_id_shared", "web", [](Facts& f) { f.state.shared_ids = {{"web", "w", "a", "b"}}; },
+     "share the ID w: b has replaced a"},
     {"job_failed", "j", [](Facts& f) { f.state.jobs = {{"j", 0, true, "a1", 3}}; },
      "job j on a1 exited with 3."},
     {"job_failed", "j", [](Facts& f) { f.state.jobs = {{"j", 0, true}}; }, "job j lost its lock"},

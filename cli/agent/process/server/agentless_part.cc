@@ -23,6 +23,9 @@ class FrontRegistry final : public agent::ClusterRegistry {
 
   bool is_on() const override { return is_on_; }
   Task<bool> takes_registrations() override { return on_front(takes_registrations_here()); }
+  Task<Result<void>> check_claim(Request request, api::Claim claim) override {
+    return on_front(check_claim_here(request->caller, std::move(claim)));
+  }
   Task<std::vector<std::string>> known_among(std::vector<IdAndName> services) override {
     return on_front(known_here(std::move(services)));
   }
@@ -100,6 +103,9 @@ class FrontRegistry final : public agent::ClusterRegistry {
     const daemon::Requester requester = requester_of(request, true);
     co_return co_await agentless::send_heartbeat({&front_, &requester}, &heartbeats_,
                                                  std::move(check_id), std::move(result));
+  }
+  Task<Result<void>> check_claim_here(api::SharedGrant caller, api::Claim claim) {
+    co_return agentless::check_local_claim(front_, *caller, claim);
   }
   Task<bool> takes_registrations_here() { co_return agentless::takes_registrations(front_); }
   Task<std::vector<std::string>> known_here(std::vector<IdAndName> services) {

@@ -1,0 +1,47 @@
+#pragma once
+
+/// An instance belongs to its owner: the tokens that may write its service. Agents and servers
+/// apply these rules to every registration, whatever its route. Errors are ErrorCode::denied, and
+/// do not name the other service, which the client may not be allowed to see. Pure.
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/acl/grant.h"
+
+namespace conclave::api {
+
+/// The IDs that a registration wants on its node.
+struct Claim {
+  std::string service;  ///< "" = the checks are the node's own.
+  std::string id;
+  std::vector<std::string> check_ids = {};
+};
+
+/// What a node has now. Each lookup ignores case, and returns the name of the owning service.
+struct Owners {
+  using Lookup = std::function<std::optional<std::string>(const std::string&)>;
+  std::string node;
+  Lookup of_instance;
+  Lookup of_check;  ///< "" for a check of the node.
+  Lookup of_name;   ///< If the node has an instance of that service.
+};
+
+/// A replica that shares its ID with another is stored as ID~ADDRESS, and so are its checks.
+inline constexpr char replica_separator = '~';
+
+/// Denies the IDs that another owner has, and those that it will need: the default IDs of its
+/// checks, maintenance and replicas, and its name with a number, such as `pay-2`. The caller checks
+/// the permission on the claim's own service.
+Result<void> check_claim(const Grant& grant, const Owners& owners, const Claim& claim);
+
+/// Requires write permission on a name. Lookups ignore case and rules do not, so a token that may
+/// write all names but `pay` may not write `PAY` either.
+Result<void> check_name(const Grant& grant, Resource resource, const std::string& name);
+
+/// Without this permission, a token's checks on servers are confined (api/http/probe_target.h).
+bool may_probe_anywhere(const Grant& grant);
+
+}  // namespace conclave::api

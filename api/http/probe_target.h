@@ -1,0 +1,29 @@
+#pragma once
+
+/// Where a network check connects, and where it may. A confined check probes only its instance's
+/// address, and never the host that runs it. The limit is kept in a field that network checks do
+/// not use, so that older servers can store and forward it: CheckDefinition::shell, or
+/// HealthCheckDefinition::session_name. Pure.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "api/model/agent_check.h"
+#include "base/core/host_port.h"
+
+namespace conclave::api {
+
+inline constexpr std::string_view confinement_reason =
+    "a service's token lets servers probe only its instance's address, and never a server's own "
+    "host; an operator can allow more with the rule agent \"agentless\" { policy = \"write\" }";
+
+bool has_network_target(const CheckDefinition& check);
+/// nullopt unless the check has a target with a host and a port.
+std::optional<HostPort> probe_target(const CheckDefinition& check);
+/// Returns the value of the field that confines a check to `address`.
+std::string confinement_to(std::string_view address);
+/// Returns the instance's address; nullopt if the check is not confined.
+std::optional<std::string> confined_address(const CheckDefinition& check);
+
+}  // namespace conclave::api
