@@ -111,9 +111,10 @@ Result<XdsBootstrap> read_xds_bootstrap(const Invocation& call) {
   return bootstrap;
 }
 
+/// gRPC for Node fails every call if the node has no locality.
 std::string node_members(const XdsBootstrap& bootstrap) {
-  return R"("id":)" + json_text(bootstrap.node_id) +
-         member_if_set(R"("locality":{{"zone":{}}})", bootstrap.zone);
+  return fmt::format(R"("id":{},"locality":{{"zone":{}}})", json_text(bootstrap.node_id),
+                     json_text(bootstrap.zone));
 }
 
 /// gRPC's file cannot set headers, so the token is in the node's metadata.
@@ -205,7 +206,10 @@ const DeclaredCommand xds_bootstrap_command({
   -include-token; without one, the client has the agent's default token.
 
       $ conclave xds bootstrap -for grpc > xds.json
-      $ conclave xds bootstrap -for envoy -zone eu-1a -grpc-addr 10.0.0.5:8502)",
+      $ conclave xds bootstrap -for envoy -zone eu-1a -grpc-addr 10.0.0.5:8502
+
+  With TLS, gRPC for Java ignores the files: put the CA into the JVM's trust store. gRPC for Node
+  has no TLS for xDS, and needs the plain port.)",
     .flags =
         {{.name = "for",
           .help = "the client: grpc or envoy",
