@@ -51,6 +51,9 @@ class Exchange {
   std::function<void()> on_input_room;  ///< input_room() has grown.
 
   // For the handler.
+  /// Set before end(): an HTTP/2 connection then stops as in a shutdown, so that the client
+  /// connects anew.
+  bool ends_connection = false;
   /// `content_type` is static.
   void begin(int status, std::string_view content_type);
   /// The next `bytes` that are written are one message, which HTTP/1.1 sends as one chunk. A

@@ -320,6 +320,7 @@ bool Http2Server::receive(std::string_view bytes) {
 void Http2Server::note_output(std::int32_t id) {
   Stream& stream = *find(id);
   if (!std::exchange(stream.has_news, true)) news_.push_back(id);
+  if (stream.exchange->ends_connection) stop();
   peer_.want_write();
 }
 
