@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <chrono>
 #include <optional>
 #include <string>
 #include <utility>
@@ -12,12 +14,20 @@
 #include "base/core/printable.h"
 #include "base/run/clock.h"
 #include "base/run/log.h"
+#include "base/run/random.h"
 #include "base/run/sharing/scheduler.h"
 
 namespace conclave::xds {
 namespace {
 
 constexpr std::size_t logged_rejection_bytes_max = 1'000;
+/// A node that is not ready ends a stream after this time, which outlasts an election, and a random
+/// part of the spread. The node cannot know whether another is better, so the client may come back.
+constexpr Nanos shed_delay_min = std::chrono::seconds(5);
+constexpr Nanos shed_spread_min = std::chrono::seconds(10);
+/// The spread grows with the streams, so that a loop ends only a few hundred in a second.
+constexpr Nanos shed_spread_per_stream = std::chrono::milliseconds(5);
+constexpr Nanos idle_wait = std::chrono::minutes(10);
 
 /// One stream's share of a gauge.
 class GaugeShare {
@@ -48,7 +58,8 @@ class Discovery::Session {
         stream_(client.is_java),
         subscriptions_(discovery.watches_, call.exchange(), std::move(client.token),
                        std::move(client.zone)),
-        rejecting_(discovery.rejecting_) {}
+        rejecting_(discovery.rejecting_),
+        ambiguous_(discovery.ambiguous_) {}
 
   api::GrpcResult<void> take(const api::xds::DiscoveryRequest& request) {
     const auto taken = stream_.take(request);
@@ -56,7 +67,24 @@ class Discovery::Session {
     rejecting_.set(stream_.is_rejecting());
     if (taken->rejected && request.error) note_rejection(*taken->rejected, request.error->message);
     if (!taken->changes_names) return {};
-    return subscriptions_.follow(stream_.names(), stream_.has_wildcard());
+    auto followed = subscriptions_.follow(stream_.names(), stream_.has_wildcard());
+    if (taken->resumes_endpoints) subscriptions_.resume(request.names);
+    return followed;
+  }
+
+  /// How long the stream may wait before its client must look for a better node.
+  Nanos time_left() {
+    if (discovery_.watches_->is_ready()) {
+      ends_at_.reset();
+      return idle_wait;
+    }
+    const Nanos now = system_clock().boot_now();
+    if (!ends_at_) {
+      const auto streams = static_cast<Nanos::rep>(discovery_.streams_.value());
+      const Nanos spread = std::max(shed_spread_min, streams * shed_spread_per_stream);
+      ends_at_ = now + shed_delay_min + Nanos(random_u64() >> 1) % spread;
+    }
+    return *ends_at_ - now;
   }
 
   /// Sends one response if one is due and the client has read enough. Returns whether it has.
@@ -70,6 +98,7 @@ class Discovery::Session {
     const bool was_over_limit = stream_.is_over_limit();
     const auto update = stream_.next(subscriptions_);
     if (!update) return std::unexpected(update.error());
+    note_ambiguity(subscriptions_.ambiguous_name());
     if (stream_.is_over_limit() && !was_over_limit) {
       discovery_.note_limit(exchange.request,
                             fmt::format("its wildcard matches more than {} services, so it gets no "
@@ -85,6 +114,13 @@ class Discovery::Session {
   }
 
  private:
+  void note_ambiguity(const std::string& name) {
+    ambiguous_.set(!name.empty());
+    if (name.empty() || !discovery_.logged_.is_new(name, system_clock().boot_now())) return;
+    log_warn("xds", "A client's name matches several services: name={} client={} node={}",
+             in_quotes(name), call_.exchange().request.client_address, in_quotes(client_id_));
+  }
+
   void note_rejection(api::xds::ResourceType type, std::string_view message) {
     discovery_.rejections_.at(std::to_underlying(type))->add();
     const std::string text(message.substr(0, logged_rejection_bytes_max));
@@ -100,15 +136,21 @@ class Discovery::Session {
   api::xds::Stream stream_;
   Subscriptions subscriptions_;
   GaugeShare rejecting_;
+  GaugeShare ambiguous_;
+  std::optional<Nanos> ends_at_;
 };
 
-Discovery::Discovery(Loop& loop, HttpApi& http, Limits limits, Metrics& metrics)
+Discovery::Discovery(Loop& loop, Node node, Limits limits, Metrics& metrics)
     : loop_(loop),
       limits_(limits),
-      watches_(std::make_shared<Watches>(loop, http, limits.watches_max, metrics)),
+      watches_(std::make_shared<Watches>(loop, std::move(node), limits.watches_max, metrics)),
       streams_(metrics.gauge("conclave.xds.streams", "Open xDS streams")),
       rejecting_(metrics.gauge("conclave.xds.streams_rejecting",
                                "xDS streams whose client has rejected its latest update")),
+      ambiguous_(metrics.gauge("conclave.xds.streams_ambiguous",
+                               "xDS streams with a short name that matches several services")),
+      shed_(metrics.counter("conclave.xds.streams_shed",
+                            "xDS streams that this node ended because it was not ready")),
       limits_reached_(
           metrics.counter("conclave.xds.limits_reached", "xDS streams that exceeded a limit")) {
   for (std::size_t type = 0; type < api::xds::type_names.size(); ++type) {
@@ -173,11 +215,17 @@ Task<api::GrpcStatus> Discovery::run(api::GrpcCall* call) {
       co_return api::GrpcStatus{api::GrpcCode::unavailable, "this node is stopping"};
     const api::GrpcResult<bool> has_more = step();
     if (!has_more) co_return has_more.error();
+    const Nanos left = session ? session->time_left() : idle_wait;
+    if (left <= Nanos{}) {
+      shed_.add();
+      exchange.ends_connection = true;  // Otherwise the client's next stream would come here too.
+      co_return api::GrpcStatus{api::GrpcCode::unavailable, "this node is not ready: try another"};
+    }
     if (*has_more) continue;
     if (call->is_drained() && !session) co_return api::GrpcStatus{};
     if (const std::size_t bytes = call->bytes_to_reserve(); bytes != 0)
       exchange.reserve_input(bytes);
-    co_await exchange.wait();
+    co_await exchange.wait(left);
   }
 }
 

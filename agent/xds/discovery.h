@@ -24,14 +24,15 @@ struct Limits {
 
 class Discovery {
  public:
-  /// `http` outlives this object.
-  Discovery(Loop& loop, HttpApi& http, Limits limits, Metrics& metrics);
+  Discovery(Loop& loop, Node node, Limits limits, Metrics& metrics);
   ~Discovery() { stop(); }  // NOLINT(bugprone-exception-escape): cancelling cannot fail
   Discovery(const Discovery&) = delete;
   Discovery& operator=(const Discovery&) = delete;
 
-  /// Runs until the client leaves, its token is refused, or the port stops.
+  /// Runs until the client leaves, its token is refused, the port stops, or the node has not been
+  /// ready for some seconds.
   Task<api::GrpcStatus> serve(api::GrpcCall* call);
+  void reconfigure(Options options) { watches_->reconfigure(std::move(options)); }
   /// Ends the queries of streams that are still there.
   void stop() { watches_->stop(); }
 
@@ -47,6 +48,8 @@ class Discovery {
   const std::shared_ptr<Watches> watches_;
   Gauge& streams_;
   Gauge& rejecting_;
+  Gauge& ambiguous_;
+  Counter& shed_;
   Counter& limits_reached_;
   CounterByType responses_{};
   CounterByType rejections_{};

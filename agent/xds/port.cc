@@ -74,15 +74,16 @@ const Port::Method* Port::find_method(std::string_view path) {
   return found == std::end(methods) ? nullptr : found;
 }
 
-Port::Port(Loop& loop, HttpApi& http, const api::HttpLimits& http_limits, Limits limits,
+Port::Port(Loop& loop, Node node, const api::HttpLimits& http_limits, Limits limits,
            Metrics& metrics)
     : loop_(loop),
-      http_(http),
-      discovery_(loop, http, limits, metrics),
+      http_(node.http),
+      discovery_(loop, std::move(node), limits, metrics),
       serve_(std::bind_front(&Port::serve, this)),
       server_(loop, port_limits(http_limits), *this, metrics) {}
 
-void Port::reconfigure(const api::HttpLimits& http_limits) {
+void Port::reconfigure(const api::HttpLimits& http_limits, Options options) {
+  discovery_.reconfigure(std::move(options));
   server_.limit_connections_per_client(port_limits(http_limits));
 }
 

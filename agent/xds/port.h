@@ -16,13 +16,12 @@ namespace conclave::xds {
 
 class Port final : private api::HttpServer::Handler {
  public:
-  /// `http` outlives this object, and `http_limits` are those of its port.
-  Port(Loop& loop, HttpApi& http, const api::HttpLimits& http_limits, Limits limits,
-       Metrics& metrics);
+  /// `http_limits` are those of the node's HTTP port.
+  Port(Loop& loop, Node node, const api::HttpLimits& http_limits, Limits limits, Metrics& metrics);
 
   /// For adding sockets, and for sharing connections with the ports of other loops.
   api::HttpServer& server() { return server_; }
-  void reconfigure(const api::HttpLimits& http_limits);
+  void reconfigure(const api::HttpLimits& http_limits, Options options);
   /// Ends all streams with UNAVAILABLE, so that their clients connect elsewhere.
   Task<void> stop(Nanos grace);
 

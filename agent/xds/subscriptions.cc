@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/dns/name.h"
+#include "agent/dns/question.h"
 #include "api/xds/assignment.h"
 
 namespace conclave::xds {
@@ -16,6 +18,26 @@ constexpr std::size_t name_overhead_bytes = 512;
 /// has one stream for each target.
 constexpr std::size_t few_names_max = 16;
 
+/// Returns nullopt for a short name, and no reading for the DNS name of anything but a service.
+std::optional<std::vector<api::xds::Selector>> read_dns_name(const std::string& name,
+                                                             const dns::DnsOptions& options) {
+  auto domains = dns::Zone::from(options);
+  auto encoded = dns::name_from_text(name);
+  if (!domains || !encoded) return std::nullopt;
+  domains->preferred_zone.clear();  // The client names its own.
+  dns::Query query;
+  query.name = std::move(*encoded);
+  const dns::Asked asked = dns::read_question(query, *domains);
+  const std::optional<dns::Subject> subject = dns::subject_of(asked, *domains);
+  if (!subject) return std::nullopt;
+  std::vector<api::xds::Selector> readings;
+  if (asked.kind == dns::Asked::Kind::service && !asked.name.empty()) {
+    readings.push_back({asked.name, asked.selection.tag, asked.selection.port, asked.selection.zone,
+                        subject->datacenter});
+  }
+  return readings;
+}
+
 }  // namespace
 
 Subscriptions::Subscriptions(std::shared_ptr<Watches> watches, api::Exchange& exchange,
@@ -27,13 +49,12 @@ Subscriptions::Subscriptions(std::shared_ptr<Watches> watches, api::Exchange& ex
       held_(exchange.request.connection, MemoryUse::input) {}
 
 Subscriptions::~Subscriptions() {  // NOLINT(bugprone-exception-escape)
-  for (auto& [name, list] : names_) release(list);
+  for (auto& [text, name] : names_) release(name.watches);
   release(services_);
 }
 
-api::GrpcResult<void> Subscriptions::add(WatchList& list, std::string service) {
-  auto watch =
-      watches_->subscribe({token_, std::move(service)}, exchange_, names_.size() <= few_names_max);
+api::GrpcResult<void> Subscriptions::add(WatchList& list, Watch::Key key) {
+  auto watch = watches_->subscribe(std::move(key), exchange_, names_.size() <= few_names_max);
   if (!watch) return std::unexpected(std::move(watch.error()));
   list.push_back(std::move(*watch));
   return {};
@@ -45,62 +66,100 @@ void Subscriptions::release(WatchList& list) {
 
 api::GrpcResult<void> Subscriptions::follow(const std::set<std::string>& names,
                                             bool lists_services) {
-  for (auto& [name, list] : names_) {
-    if (!names.contains(name)) release(list);
+  for (auto& [text, name] : names_) {
+    if (!names.contains(text)) release(name.watches);
   }
-  std::erase_if(names_, [](const auto& entry) { return entry.second.empty(); });
+  std::erase_if(names_, [&](const auto& entry) { return !names.contains(entry.first); });
   if (!lists_services) release(services_);
   if (lists_services && services_.empty()) {
-    if (auto added = add(services_, ""); !added) return added;
+    if (auto added = add(services_, {token_, ""}); !added) return added;
   }
   std::size_t bytes = 0;
   for (const std::string& name : names) {
-    bytes += name_overhead_bytes + (1 + api::xds::type_urls.size()) * name.size();
     const auto [entry, is_new] = names_.try_emplace(name);
-    if (!is_new) continue;
-    for (api::xds::Selector& selector : api::xds::selectors_of(name)) {
-      if (auto added = add(entry->second, std::move(selector.service)); !added) return added;
+    std::vector<api::xds::Selector>& readings = entry->second.readings;
+    if (is_new) {
+      const auto from_dns = read_dns_name(name, watches_->options().dns);
+      readings = from_dns ? *from_dns : api::xds::selectors_of(name);
+      for (const api::xds::Selector& reading : readings) {
+        auto added = add(entry->second.watches,
+                         {token_, reading.service, reading.datacenter, from_dns ? name : ""});
+        if (!added) return added;
+      }
     }
+    bytes += name_overhead_bytes + (1 + api::xds::type_urls.size()) * name.size() +
+             readings.size() * (sizeof(api::xds::Selector) + name.size());
   }
   held_.set(bytes);
   return {};
 }
 
+void Subscriptions::resume(const std::vector<std::string>& names) {
+  for (const std::string& text : names) {
+    if (const auto found = names_.find(text); found != names_.end())
+      found->second.awaits_confirmation = true;
+  }
+}
+
+std::string Subscriptions::ambiguous_name() const {
+  for (const auto& [text, name] : names_) {
+    if (name.is_ambiguous) return text;
+  }
+  return "";
+}
+
 std::optional<api::GrpcStatus> Subscriptions::refusal() const {
-  for (const auto& [name, list] : names_) {
-    for (const auto& watch : list) {
+  for (const auto& [text, name] : names_) {
+    for (const auto& watch : name.watches) {
       if (watch->refusal) return watch->refusal;
     }
   }
   return services_.empty() ? std::nullopt : services_.front()->refusal;
 }
 
+void Subscriptions::choose_reading(Name& name) const {
+  std::vector<std::size_t> matches;
+  for (std::size_t i = 0; i < name.readings.size(); ++i) {
+    if (api::xds::has_match(name.watches[i]->instances, name.readings[i])) matches.push_back(i);
+  }
+  const bool may_choose =
+      watches_->options().has_acl ? !name.chosen && matches.size() == 1 : !matches.empty();
+  if (may_choose) name.chosen = matches.front();
+  name.is_ambiguous = std::ranges::any_of(matches, [&](std::size_t i) { return i != name.chosen; });
+}
+
 const api::xds::Assignment* Subscriptions::assignment(const std::string& name) {
-  const WatchList& list = names_.at(name);
-  if (list.empty()) {
-    static const api::xds::Assignment of_empty_name = api::xds::make_assignment("", {});
-    return &of_empty_name;
+  // The client keeps the endpoints that it has. Unlike nullptr, this holds up no other name.
+  static const api::xds::Assignment withheld{.resource = {}, .version = 0, .has_endpoints = true};
+  Name& known = names_.at(name);
+  if (known.readings.empty()) {
+    empty_ = api::xds::make_assignment(name, {});
+    return &empty_;
   }
   std::uint64_t changed_at = 0;
-  for (const auto& watch : list) {
-    if (!watch->is_current) return nullptr;
+  for (const auto& watch : known.watches) {
+    if (!watch->is_usable) return watch->key.datacenter.empty() ? nullptr : &withheld;
+    if (known.awaits_confirmation && !watch->is_confirmed) return &withheld;
     changed_at = std::max(changed_at, watch->changed_at);
   }
-  auto& cache = list.front()->encoded;
-  if (cache.size() >= cached_zones_max && !cache.contains(zone_)) cache.clear();
-  Watch::Encoded& encoded = cache[zone_];
-  if (std::exchange(encoded.changed_at, changed_at) == changed_at) return &encoded.assignment;
-  const std::vector<api::xds::Selector> selectors = api::xds::selectors_of(name);
-  std::size_t chosen = 0;
-  while (chosen + 1 < list.size() && list[chosen]->instances.empty()) ++chosen;
-  encoded.assignment = api::xds::make_assignment(
-      name, api::xds::group_endpoints(list[chosen]->instances, selectors[chosen], zone_));
+  known.awaits_confirmation = false;
+  if (std::exchange(known.changed_at, changed_at) != changed_at) choose_reading(known);
+  if (known.is_ambiguous && !known.chosen) return &withheld;
+  const std::size_t chosen = known.chosen.value_or(0);
+  const std::pair key(zone_, chosen);
+  auto& cache = known.watches.front()->encoded;
+  if (cache.size() >= cached_zones_max && !cache.contains(key)) cache.clear();
+  Watch::Encoded& encoded = cache[key];
+  if (std::exchange(encoded.changed_at, changed_at) != changed_at) {
+    encoded.assignment = api::xds::make_assignment(
+        name,
+        api::xds::group_endpoints(known.watches[chosen]->instances, known.readings[chosen], zone_));
+  }
   return &encoded.assignment;
 }
 
 api::xds::ServiceNames Subscriptions::services() {
-  return !services_.empty() && services_.front()->is_current ? services_.front()->services
-                                                             : nullptr;
+  return !services_.empty() && services_.front()->is_usable ? services_.front()->services : nullptr;
 }
 
 }  // namespace conclave::xds

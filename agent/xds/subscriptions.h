@@ -2,6 +2,10 @@
 
 /// The watches of one stream, and the catalog that they show it. An assignment is encoded once for
 /// all streams with the same token and zone. Loop thread only.
+///
+/// A DNS name has one reading. A short name such as "a.b" has several, whose services may have
+/// different owners. With access control, a stream therefore takes a reading only while no other
+/// one matches, and keeps it.
 
 #include <cstddef>
 #include <map>
@@ -30,6 +34,10 @@ class Subscriptions final : public api::xds::Catalog {
 
   /// Replaces what is watched. It fails if the loop has too many watches.
   api::GrpcResult<void> follow(const std::set<std::string>& names, bool lists_services);
+  /// The client has endpoints for these followed names, which a stale result must not replace.
+  void resume(const std::vector<std::string>& names);
+  /// A name that matches another service than the one that the client gets; "" = none.
+  std::string ambiguous_name() const;
   /// Set if the API has refused the token.
   std::optional<api::GrpcStatus> refusal() const;
 
@@ -37,18 +45,27 @@ class Subscriptions final : public api::xds::Catalog {
   api::xds::ServiceNames services() override;
 
  private:
-  /// One watch for each of a name's api::xds::selectors_of().
   using WatchList = std::vector<std::shared_ptr<Watch>>;
+  struct Name {
+    std::vector<api::xds::Selector> readings;
+    WatchList watches;  ///< One for each reading.
+    std::optional<std::size_t> chosen;
+    std::uint64_t changed_at = 0;  ///< The latest change that choose_reading() has seen.
+    bool is_ambiguous = false;
+    bool awaits_confirmation = false;
+  };
 
-  api::GrpcResult<void> add(WatchList& list, std::string service);
+  void choose_reading(Name& name) const;
+  api::GrpcResult<void> add(WatchList& list, Watch::Key key);
   void release(WatchList& list);
 
   const std::shared_ptr<Watches> watches_;
   api::Exchange& exchange_;
   const std::string token_;
   const std::string zone_;
-  std::map<std::string, WatchList> names_;
-  WatchList services_;  ///< At most one.
+  std::map<std::string, Name> names_;
+  WatchList services_;          ///< At most one.
+  api::xds::Assignment empty_;  ///< The last result for a name without a reading.
   HeldMemory held_;
 };
 

@@ -33,22 +33,12 @@ constexpr Nanos retry_delay_min = std::chrono::milliseconds(50);
 constexpr Nanos retry_delay_max = std::chrono::seconds(1);
 /// A longer response is decoded on a thread, because it would hold up the loop for milliseconds.
 constexpr std::size_t decoded_on_loop_bytes_max = 256 << 10;
+constexpr Nanos readiness_poll_interval = std::chrono::milliseconds(250);
 
 struct QueryResult {
   std::vector<api::ServiceEntry> instances;
   std::vector<std::string> services;
 };
-
-api::Request query_of(const Watch::Key& key, std::uint64_t index) {
-  std::string target = key.service.empty()
-                           ? "/v1/catalog/services"
-                           : "/v1/health/service/" + api::percent_encode_path(key.service);
-  if (index != 0) target += fmt::format("?index={}&wait={}", index, query_wait);
-  api::Request request = api::make_request(api::Method::get, "/");
-  CONCLAVE_ASSERT_WHY(api::parse_target(target, request), "the name is escaped");
-  request.set_header(api::xds::token_key, key.token);
-  return request;
-}
 
 /// Never 0, so that the next query blocks.
 std::uint64_t index_of(const api::Response& response) {
@@ -93,20 +83,77 @@ void end_watch(Watch& watch) {
 
 }  // namespace
 
-Watches::Watches(Loop& loop, HttpApi& http, std::size_t watches_max, Metrics& metrics)
+Watches::Watches(Loop& loop, Node node, std::size_t watches_max, Metrics& metrics)
     : loop_(loop),
-      http_(http),
+      node_(std::move(node)),
       watches_max_(watches_max),
       count_(metrics.gauge("conclave.xds.watches", "Blocking queries that xDS streams share")) {}
+
+api::Request Watches::query_of(const Watch::Key& key, std::uint64_t index) const {
+  std::string target = key.service.empty()
+                           ? "/v1/catalog/services"
+                           : "/v1/health/service/" + api::percent_encode_path(key.service);
+  char separator = '?';
+  const auto add = [&](std::string_view name, std::string_view value) {
+    target +=
+        fmt::format("{}{}={}", std::exchange(separator, '&'), name, api::percent_encode(value));
+  };
+  if (!key.datacenter.empty()) add("dc", key.datacenter);
+  if (options().dns.allow_stale && (!is_ready_ || !key.datacenter.empty()))
+    add("max_stale", format_duration(options().dns.max_stale));
+  if (index != 0) {
+    add("index", std::to_string(index));
+    add("wait", query_wait);
+  }
+  api::Request request = api::make_request(api::Method::get, "/");
+  CONCLAVE_ASSERT_WHY(api::parse_target(target, request), "the name is escaped");
+  request.set_header(api::xds::token_key, key.token);
+  return request;
+}
+
+bool Watches::may_serve_old_results() const {
+  return !is_ready_ && !is_stopped_ && options().dns.allow_stale &&
+         node_.state().silence <= options().dns.max_stale;
+}
+
+Task<void> Watches::poll_readiness(std::shared_ptr<Watches> self) {
+  while (!self->is_stopped_) {
+    self->update_readiness();
+    co_await sleep_for(self->loop_, readiness_poll_interval);
+  }
+}
+
+void Watches::update_readiness() {
+  if (is_stopped_ || node_.state().is_ready == is_ready_) return;
+  is_ready_ = !is_ready_;
+  drop_unused();
+  for (const auto& [key, watch] : watches_) {
+    watch->is_confirmed = false;
+    watch->must_repeat = true;
+    watch->timer.cancel();
+    wake_subscribers(*watch);
+  }
+}
+
+void Watches::drop_unused() {
+  std::erase_if(watches_, [](const auto& entry) {
+    if (entry.second->subscribers.empty()) end_watch(*entry.second);
+    return entry.second->is_over;
+  });
+}
 
 api::GrpcResult<std::shared_ptr<Watch>> Watches::subscribe(Watch::Key key,
                                                            api::Exchange& subscriber,
                                                            bool may_use_reserve) {
+  if (!std::exchange(is_polling_, true))
+    loop_.spawn("xds readiness", poll_readiness(shared_from_this()));
+  update_readiness();
   auto found = watches_.find(key);
   if (found == watches_.end()) {
     const std::size_t reserve = watches_max_ / 4;
     Client client{key.token, subscriber.request.client_address};
     const bool needs_reserve = running_ >= watches_max_ - reserve;
+    if (needs_reserve && !is_ready_) drop_unused();
     if (is_stopped_ || running_ >= watches_max_ ||
         (needs_reserve && (!may_use_reserve || reserved_.count(client) >= reserve / 2))) {
       return api::fail_call(
@@ -130,6 +177,7 @@ api::GrpcResult<std::shared_ptr<Watch>> Watches::subscribe(Watch::Key key,
 void Watches::unsubscribe(Watch& watch, api::Exchange& subscriber) {
   watch.subscribers.erase(watch.subscribers.find(&subscriber));
   if (!watch.subscribers.empty() || watch.is_over) return;
+  if (watch.is_usable && may_serve_old_results()) return;
   end_watch(watch);
   watches_.erase(watch.key);
 }
@@ -145,11 +193,11 @@ Task<void> Watches::run(std::shared_ptr<Watches> self, std::shared_ptr<Watch> wa
   Nanos retry_delay = retry_delay_min;
   while (!watch->is_over) {
     std::uint64_t index = 0;
-    {
-      const api::Response response = co_await self->ask(watch.get(), std::move(request));
-      if (watch->is_over) break;
+    if (const auto answered = co_await self->ask(watch.get(), std::move(request));
+        answered && !watch->is_over) {
+      const api::Response& response = *answered;
       if (co_await self->take_response(watch.get(), &response)) {
-        index = index_of(response);
+        index = watch->index;
         retry_delay = retry_delay_min;
         watch->timer.expires_after(response.status != 200
                                        ? Nanos(std::chrono::minutes(1))
@@ -161,16 +209,17 @@ Task<void> Watches::run(std::shared_ptr<Watches> self, std::shared_ptr<Watch> wa
         retry_delay = std::min(2 * retry_delay, retry_delay_max);
       }
     }
-    if (!watch->is_over) co_await watch->timer.async_wait(as_result);
-    request = query_of(watch->key, index);
+    if (!watch->is_over && !watch->must_repeat) co_await watch->timer.async_wait(as_result);
+    if (watch->must_repeat) co_await yield_turn(self->loop_);  // All watches repeat at once.
+    request = self->query_of(watch->key, std::exchange(watch->must_repeat, false) ? 0 : index);
   }
   if (reserved_by) self->reserved_.erase(self->reserved_.find(*reserved_by));
   self->count_.set(static_cast<double>(--self->running_));
 }
 
-/// The response means nothing if the watch is over.
-Task<api::Response> Watches::ask(Watch* watch, api::Request request) {
-  api::Response response = co_await http_.handle(std::move(request));
+/// Gives a blocked query up if the watch is over or must repeat it.
+Task<std::optional<api::Response>> Watches::ask(Watch* watch, api::Request request) {
+  api::Response response = co_await node_.http.handle(std::move(request));
   while (response.parked != nullptr && !watch->is_over) {
     const auto due = std::make_shared<std::optional<api::Response>>();
     watch->parked = std::move(response.parked);
@@ -178,14 +227,16 @@ Task<api::Response> Watches::ask(Watch* watch, api::Request request) {
       *due = std::move(answered);
       watch->timer.cancel();
     });
-    while (!*due && !watch->is_over) {
+    while (!*due && !watch->is_over && !watch->must_repeat) {
       watch->timer.expires_after(std::chrono::hours(1));
       co_await watch->timer.async_wait(as_result);
     }
     watch->parked = nullptr;
-    if (std::optional<api::Response>& answered = *due) response = std::move(*answered);
+    std::optional<api::Response>& answered = *due;
+    if (!answered) co_return std::nullopt;
+    response = std::move(*answered);
   }
-  if (watch->is_over) co_return api::Response();
+  if (watch->is_over) co_return std::nullopt;
   co_return co_await api::whole_response(std::move(response));
 }
 
@@ -194,20 +245,27 @@ Task<bool> Watches::take_response(Watch* watch, const api::Response* response) {
   const std::string_view body = body_of(*response);
   if (is_impossible_name(*watch, *response)) {
     result = QueryResult();
+  } else if (response->status == 200 && !is_ready_ && index_of(*response) < watch->index) {
+    result = fail(ErrorCode::unavailable, "this server's state is older than the last result");
   } else if (response->status == 200 && body.size() <= decoded_on_loop_bytes_max) {
     result = decode_result(body);
   } else if (response->status == 200) {
     result = co_await run_apart<Result<QueryResult>>(loop_, std::bind_front(decode_result, body));
   }
-  const bool was_current = std::exchange(watch->is_current, result.has_value());
+  const std::pair before(watch->is_usable, watch->is_confirmed);
   watch->refusal = response->status == 403 ? std::optional(status_of(*response)) : std::nullopt;
-  if (watch->refusal) wake_subscribers(*watch);
+  if (watch->refusal) watch->services = nullptr;
+  watch->is_usable = result || (watch->services != nullptr && may_serve_old_results());
+  watch->is_confirmed = result && is_ready_ && !watch->must_repeat;
+  if (watch->refusal || before != std::pair(watch->is_usable, watch->is_confirmed))
+    wake_subscribers(*watch);
   if (!result && !watch->refusal) {
     const std::string why(response->status == 200 ? result.error().message : body);
     if (logged_.is_new(why, system_clock().boot_now()))
       log_warn("xds", "Clients get no updates while queries fail: error={}", in_quotes(why));
   }
   if (!result) co_return false;
+  watch->index = index_of(*response);
   const bool has_changed =
       watch->services == nullptr || *watch->services != result->services ||
       !std::ranges::equal(watch->instances, result->instances, api::xds::is_same_entry);
@@ -215,8 +273,8 @@ Task<bool> Watches::take_response(Watch* watch, const api::Response* response) {
     watch->instances = std::move(result->instances);
     watch->services = std::make_shared<const std::vector<std::string>>(std::move(result->services));
     watch->changed_at = ++changes_;
+    wake_subscribers(*watch);
   }
-  if (has_changed || !was_current) wake_subscribers(*watch);
   co_return true;
 }
 

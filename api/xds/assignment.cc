@@ -2,27 +2,17 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 #include <utility>
 
 #include "base/core/hash.h"
-#include "base/core/text.h"
 
 namespace conclave::api::xds {
 namespace {
 
 struct MergedInstances {
   double weight = 0;  ///< The catalog allows weights whose sum fits no integer.
-  bool is_in_zone = false;
+  bool is_served = false;
 };
-
-bool is_selected(const NodeService& service, const Selector& selector) {
-  const auto is_tag = [&](const std::string& tag) {
-    return equal_ignoring_case(tag, selector.tag);
-  };
-  return (selector.tag.empty() || std::ranges::any_of(service.tags, is_tag)) &&
-         port_named(service, selector.port_name);
-}
 
 }  // namespace
 
@@ -47,6 +37,14 @@ std::vector<Selector> selectors_of(std::string_view name) {
   return selectors;
 }
 
+bool has_match(std::span<const ServiceEntry> instances, const Selector& selector) {
+  const Demand demand{Way::dns, selector.tag, selector.port_name};
+  return std::ranges::any_of(instances, [&](const ServiceEntry& instance) {
+    const Candidate candidate = candidate_of("", instance.service, Health::passing, demand);
+    return candidate.is_selected && candidate.has_port;
+  });
+}
+
 ServiceEntry routing_part(ServiceEntry entry) {
   ServiceEntry part;
   part.node.address = std::move(entry.node.address);
@@ -56,11 +54,13 @@ ServiceEntry routing_part(ServiceEntry entry) {
   part.service.ports = std::move(entry.service.ports);
   part.service.weights = entry.service.weights;
   part.service.locality = std::move(entry.service.locality);
-  std::set<std::string> statuses;
-  for (const HealthCheck& check : entry.checks) {
-    if (check.status != "passing") statuses.insert(check.status);
+  if (allows_panic(entry.service)) part.service.meta.emplace(panic_key, "true");
+  for (HealthCheck& check : entry.checks) {
+    if (health_of(check.check_id, check.status) <= health_of(part.checks)) continue;
+    part.checks.resize(1);
+    part.checks.front().check_id = std::move(check.check_id);
+    part.checks.front().status = std::move(check.status);
   }
-  for (const std::string& status : statuses) part.checks.emplace_back().status = status;
   return part;
 }
 
@@ -72,26 +72,26 @@ std::vector<EndpointGroup> group_endpoints(std::span<const ServiceEntry> instanc
                                            const Selector& selector, std::string_view zone) {
   std::map<std::pair<std::string, std::uint16_t>, MergedInstances> by_address;
   double weight_sum = 0;
-  std::size_t registered_in_zone = 0;
-  std::size_t healthy_in_zone = 0;
-  for (const ServiceEntry& instance : instances) {
-    if (!is_selected(instance.service, selector)) continue;
-    const bool is_near = is_in_zone(instance.service, zone);
-    if (is_near) ++registered_in_zone;
-    const auto endpoint = endpoint_of(instance, selector.port_name);
-    if (!endpoint) continue;
-    if (is_near) ++healthy_in_zone;
-    MergedInstances& merged = by_address[{endpoint->ip, endpoint->port}];
-    merged.weight += static_cast<double>(endpoint->weight);
-    merged.is_in_zone = merged.is_in_zone || is_near;
-    weight_sum += static_cast<double>(endpoint->weight);
+  if (!selector.zone.empty() || !selector.datacenter.empty()) zone = selector.zone;
+  const Demand demand{Way::xds, selector.tag, selector.port_name, zone};
+  std::vector<Candidate> candidates = candidates_of(instances, demand);
+  const bool prefers_zone = route(candidates, demand).stays_in_zone;
+  for (std::size_t i = 0; i < instances.size(); ++i) {
+    const Candidate& candidate = candidates[i];
+    if (candidate.traffic != Traffic::served && candidate.traffic != Traffic::other_zone) continue;
+    const auto ip = instance_ip(instances[i].node.address, instances[i].service);
+    const auto port = port_named(instances[i].service, selector.port_name);
+    if (!ip || !port) continue;
+    MergedInstances& merged = by_address[{*ip, *port}];
+    merged.weight += static_cast<double>(candidate.weight);
+    merged.is_served = merged.is_served || candidate.traffic == Traffic::served;
+    weight_sum += static_cast<double>(candidate.weight);
   }
   const double divisor = std::max(1.0, weight_sum / weight_sum_max);
-  const bool prefers_zone = zone_has_enough(healthy_in_zone, registered_in_zone);
   std::map<std::pair<bool, std::int64_t>, std::vector<InstanceEndpoint>> by_rank;
   for (const auto& [address, merged] : by_address) {
     const auto weight = static_cast<std::int64_t>(std::max(1.0, merged.weight / divisor));
-    const bool is_fallback = prefers_zone && !merged.is_in_zone;
+    const bool is_fallback = !merged.is_served;
     by_rank[{is_fallback, weight}].push_back({address.first, address.second, weight});
   }
   std::vector<EndpointGroup> groups;

@@ -15,11 +15,13 @@
 
 namespace conclave::api::xds {
 
-/// One way to read a name of the form `[tag.]service[:port]`.
+/// One way to read a resource's name.
 struct Selector {
   std::string service;
-  std::string tag = {};        ///< "" = any.
-  std::string port_name = {};  ///< "" = the default port.
+  std::string tag = {};         ///< "" = any.
+  std::string port_name = {};   ///< "" = the default port.
+  std::string zone = {};        ///< "" = the client's.
+  std::string datacenter = {};  ///< "" = this one.
 
   friend bool operator==(const Selector&, const Selector&) = default;
 };
@@ -27,9 +29,11 @@ struct Selector {
 /// A name with more dots is split only at its last ones, because each reading costs a query.
 inline constexpr std::size_t tag_splits_max = 3;
 
-/// The readings of a name, with the longest service first. The first whose service has an instance
-/// applies, so a service whose name contains a dot or a colon wins.
+/// The readings of a short name, `[tag.]service[:port]`, with the longest service first.
 std::vector<Selector> selectors_of(std::string_view name);
+
+/// Whether any of its service's instances, healthy or not, has the selector's tag and port.
+bool has_match(std::span<const ServiceEntry> instances, const Selector& selector);
 
 /// Drops all that does not affect endpoints, such as the output of checks.
 ServiceEntry routing_part(ServiceEntry entry);
@@ -45,7 +49,7 @@ std::vector<EndpointGroup> group_endpoints(std::span<const ServiceEntry> instanc
 
 struct Assignment {
   std::string resource;       ///< Encoded.
-  std::uint64_t version = 0;  ///< A hash of it; never 0.
+  std::uint64_t version = 0;  ///< A hash of it; 0 = the assignment is not sent.
   bool has_endpoints = false;
 };
 

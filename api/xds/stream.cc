@@ -66,6 +66,8 @@ GrpcResult<Stream::Taken> Stream::take(const DiscoveryRequest& request) {
   }
   Taken taken{.changes_names =
                   is_wildcard != subscription.is_wildcard || sent != subscription.sent};
+  taken.resumes_endpoints =
+      type == ResourceType::assignment && !subscription.has_named && !request.version.empty();
   subscription.sent = std::move(sent);
   subscription.is_wildcard = is_wildcard;
   subscription.has_named = subscription.has_named || !request.names.empty();
@@ -159,7 +161,7 @@ std::optional<std::string> Stream::due_assignments(Catalog& catalog) {
   std::string resources;
   for (auto& [name, sent] : assignments.sent) {
     const Assignment* const current = catalog.assignment(name);
-    if (current == nullptr || current->version == sent) continue;
+    if (current == nullptr || current->version == 0 || current->version == sent) continue;
     if (!resources.empty() && resources.size() + current->resource.size() > assignments_bytes_max)
       break;
     append_resource(resources, current->resource);

@@ -65,6 +65,8 @@ class Stream {
   struct Taken {
     bool changes_names = false;
     std::optional<ResourceType> rejected = {};  ///< The request is a NACK of this type.
+    /// The client has endpoints for the request's names from an earlier stream.
+    bool resumes_endpoints = false;
   };
   /// Requests for other types than the three are ignored. An error ends the stream.
   GrpcResult<Taken> take(const DiscoveryRequest& request);

@@ -81,6 +81,7 @@ struct NodeFacts {
   /// The addresses of the gRPC port that serve no client, each with its reason.
   std::vector<std::string> unavailable_grpc_addresses = {};
   std::uint64_t rejecting_xds_streams = 0;
+  std::uint64_t ambiguous_xds_streams = 0;
   // These cover the windows that node_sampler.h names.
   double commit_p99_ms = 0;
   std::uint64_t refused_writes = 0;
@@ -133,6 +134,7 @@ struct NodeFacts {
                            field(0, "SettingsAwaitingRestart", &N::settings_awaiting_restart),
                            field(0, "UnavailableGRPCAddresses", &N::unavailable_grpc_addresses),
                            field(0, "RejectingXDSStreams", &N::rejecting_xds_streams),
+                           field(0, "AmbiguousXDSStreams", &N::ambiguous_xds_streams),
                            field(0, "XDSLimitsReached", &N::xds_limits_reached),
                            field(0, "CommitP99", &N::commit_p99_ms),
                            field(0, "RefusedWrites", &N::refused_writes),

@@ -69,6 +69,7 @@ NodeFacts NodeSampler::sample() {
       .settings_awaiting_restart =
           static_cast<std::uint64_t>(gauge("conclave.config.restart_needed")),
       .rejecting_xds_streams = static_cast<std::uint64_t>(gauge("conclave.xds.streams_rejecting")),
+      .ambiguous_xds_streams = static_cast<std::uint64_t>(gauge("conclave.xds.streams_ambiguous")),
       .commit_p99_ms = commit_p99_ms(now),
       .refused_writes = increase(refused_writes_, "conclave.replica.refused_growth"),
       .refused_connections = increase(refused_connections_, "conclave.http.connections.refused"),

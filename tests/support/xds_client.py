@@ -23,20 +23,25 @@ def open_channel(address, ca=None, identity=(None, None)):
 
 
 class AdsClient:
-    """Acknowledges every response, unless `rejection` is set. It does not reconnect: once the
-    stream has ended, `status` is its grpc.StatusCode and `details` its message."""
+    """Acknowledges every response, unless `rejection` is set. Once the stream has ended,
+    `status` is its grpc.StatusCode and `details` its message."""
 
     def __init__(self, address, token="", node=None, **tls):
         self.responses = []
         self.rejection = ""
-        self.status = self.details = None
-        self._node = xds_wire.node() if node is None else node
+        self._own_node = xds_wire.node() if node is None else node
+        self._metadata = [("x-consul-token", token)] if token else []
         self._names, self._assignments = {}, {}
         self._lock = threading.Lock()
-        self._requests = queue.Queue()
         self._channel = open_channel(address, **tls)
+        self._open()
+
+    def _open(self):
+        self.status = self.details = None
+        self._node = self._own_node
+        self._requests = queue.Queue()
         self._call = self._channel.stream_stream(xds_wire.ADS)(
-            iter(self._requests.get, None), metadata=[("x-consul-token", token)] if token else [])
+            iter(self._requests.get, None), metadata=self._metadata)
         self._reader = threading.Thread(target=self._read, daemon=True)
         self._reader.start()
 
@@ -50,8 +55,18 @@ class AdsClient:
         """Replaces the names of that type."""
         with self._lock:
             self._names[kind] = list(names)
-            self._requests.put(xds_wire.request(kind, names, self._node))
+            last = next((one for one in self.responses[::-1] if one.kind == kind), None)
+            self._requests.put(xds_wire.request(kind, names, self._node, last, self.rejection))
             self._node = b""
+        return self
+
+    def resume(self):
+        """If the stream has ended, opens another with the same names and the last versions."""
+        if self.status is not None:
+            self._requests.put(None)
+            self._open()
+            for kind, names in self._names.items():
+                self.subscribe(kind, names)
         return self
 
     def endpoints(self, name):

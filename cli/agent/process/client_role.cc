@@ -105,8 +105,12 @@ ClientRole::ClientRole(RoleParts parts, agent::ServerList servers,
   client_.link().translate_addresses(parts.config.requests.translates_addresses);
   agent::add_forward_routes(router_, forwarding_);
   if (has_grpc_port(parts.config)) {
-    grpc_port_.emplace(main_, default_token_, http_limits(parts.config), agent_xds_limits,
-                       parts.metrics);
+    const auto state = [link = &client_.link(), clock = &parts.clock] {
+      return xds::NodeState{link->reaches_leader(), clock->boot_now() - link->last_contact()};
+    };
+    grpc_port_.emplace(
+        main_, xds::Node{default_token_, state, {parts.config.dns, parts.config.acl.enabled}},
+        http_limits(parts.config), agent_xds_limits, parts.metrics);
   }
 }
 
@@ -144,14 +148,15 @@ void ClientRole::reconfigure(const AgentConfig& config) {
   const auto options = router_options(config);
   CONCLAVE_ASSERT_WHY(options.has_value(), "the router options were already validated");
   dns_.reconfigure(config.dns);
-  main_.post(
-      [this, options = *options, limits = http_limits(config), zone = config.local.locality.zone] {
-        forwarding_.zone = zone;
-        router_.reconfigure(options);
-        client_.link().translate_addresses(options.translate_addresses);
-        server_.limit_connections_per_client(limits);
-        if (grpc_port_) grpc_port_->reconfigure(limits);
-      });
+  main_.post([this, options = *options, limits = http_limits(config),
+              zone = config.local.locality.zone,
+              xds_options = xds::Options{config.dns, config.acl.enabled}] {
+    forwarding_.zone = zone;
+    router_.reconfigure(options);
+    client_.link().translate_addresses(options.translate_addresses);
+    server_.limit_connections_per_client(limits);
+    if (grpc_port_) grpc_port_->reconfigure(limits, xds_options);
+  });
 }
 
 }  // namespace

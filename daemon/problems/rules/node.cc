@@ -136,6 +136,10 @@ Values xds_updates_rejected(const NodeFacts& node) {
   return values_if(node.rejecting_xds_streams > 0, {counted(node.rejecting_xds_streams, "stream")});
 }
 
+Values xds_name_ambiguous(const NodeFacts& node) {
+  return values_if(node.ambiguous_xds_streams > 0, {counted(node.ambiguous_xds_streams, "stream")});
+}
+
 Values xds_limit_reached(const NodeFacts& node) {
   return values_if(node.xds_limits_reached > 0, {counted(node.xds_limits_reached, "xDS stream")});
 }
@@ -218,6 +222,12 @@ constexpr Rule node_table[] = {
     {"xds_updates_rejected", Severity::warning, Kind::node, each_node<xds_updates_rejected>,
      "xDS clients of {0} have rejected their latest update on {1}, and keep their old endpoints.",
      "That node logs each client's reason.", "journalctl -u {unit}"},
+    {"xds_name_ambiguous", Severity::warning, Kind::node, each_node<xds_name_ambiguous>,
+     "xDS clients of {0} use a name that matches several services, on {1}. With access control, "
+     "new clients get no endpoints for it.",
+     "That node logs the name. Let the clients use a DNS name such as v2.web.service.consul, or "
+     "rename the service whose name has a dot or a colon.",
+     "journalctl -u {unit}"},
     {"xds_limit_reached", Severity::warning, Kind::node, each_node<xds_limit_reached>,
      "{1} exceeded a limit on {0} in the last 10 minutes. Such a client gets no new services.",
      "That node logs the client and the limit. Let the client ask for fewer names, or give an "

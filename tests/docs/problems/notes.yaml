@@ -142,6 +142,8 @@ problems:
     xds_updates_rejected:
       when: >-
         An [xDS](../use/xds.md) client has rejected its latest update, and keeps its old endpoints.
+    xds_name_ambiguous:
+      when: An xDS client uses a [short name](../use/xds.md#names) that matches several services.
     xds_limit_reached:
       when: An xDS stream has exceeded a [limit](discovery.md) in the last 10 minutes.
     background_job_failing:

@@ -154,7 +154,8 @@ class Protocols(AdviceCase):
         self.ends("zookeeper_port_cleartext")
 
     @full_run
-    @follows("grpc_port_unavailable", "xds_updates_rejected", lasting=("xds_limit_reached",))
+    @follows("grpc_port_unavailable", "xds_updates_rejected", "xds_name_ambiguous",
+             lasting=("xds_limit_reached",))
     def test_the_grpc_port(self) -> None:
         server = self.prepare()
         port = server.ports["grpc"] = free_port()
@@ -168,6 +169,13 @@ class Protocols(AdviceCase):
             client.subscribe(xds_wire.ENDPOINTS, ["web"])
             self.follow("xds_updates_rejected", shows=client.rejection)
         self.ends("xds_updates_rejected")
+        for name in ("web", "v2.web"):
+            server.put("/v1/agent/service/register", {"Name": name, "Port": 1, "Tags": ["v2"]})
+        with AdsClient(f"127.0.0.1:{port}") as client:
+            client.subscribe(xds_wire.ENDPOINTS, ["v2.web"])
+            self.follow("xds_name_ambiguous", shows='name="v2.web"')
+            client.subscribe(xds_wire.ENDPOINTS, ["v2.web.service.consul"])
+            self.ends("xds_name_ambiguous")
         with AdsClient(f"127.0.0.1:{port}") as client:
             client.subscribe(xds_wire.ENDPOINTS, [str(number) for number in range(20_000)])
             self.follow("xds_limit_reached", shows="client=127.0.0.1 .*20000 names")

@@ -1,4 +1,4 @@
-"""Opening the gRPC port, its TLS, and the bootstrap files."""
+"""Opening the gRPC port, its TLS, its readiness, and the bootstrap files."""
 
 import json
 import os
@@ -10,10 +10,11 @@ import tempfile
 import unittest
 
 import grpc
+import xds_wire
 from cluster import Cluster, eventually
 from server_process import ServerProcess, binary, free_address, free_port
 from xds_client import AdsClient
-from xds_wire import ENDPOINTS
+from xds_wire import ENDPOINTS, LISTENER
 
 
 def outcome(port, **options):
@@ -84,6 +85,57 @@ class Port(unittest.TestCase):
                 self.assertFalse(is_served(port))
 
 
+class Readiness(unittest.TestCase):
+    def client(self, node):
+        client = self.enterContext(AdsClient(f"127.0.0.1:{node.ports['grpc']}"))
+        client.subscribe(ENDPOINTS, ["web"]).subscribe(LISTENER, ["web"])
+        eventually(lambda: client.resume().endpoints("web"), f"{node.node} sends no endpoints")
+        return client
+
+    def test_a_node_without_a_leader_answers_new_clients_and_sends_all_away(self):
+        cluster = Cluster(2)
+        server, other = cluster.members
+        agent = cluster.add_agent("agent")
+        for node in (server, agent):
+            node.ports["grpc"] = free_port()
+        self.enterContext(cluster)
+        agent.start(wait=False).wait_until_listed()
+        instance = {"Node": "host", "Address": "127.0.0.1",
+                    "Service": {"Service": "web", "Port": 1, "Tags": ["v2"]}}
+        eventually(lambda: server.put("/v1/catalog/register", instance).status == 200, "no write")
+        clients = [self.client(server), self.client(agent)]
+        bare = xds_wire.BareStream(server.ports["grpc"])
+        self.addCleanup(bare.close)
+        bare.send(xds_wire.request(ENDPOINTS, ["web"]))
+
+        other.kill()
+        with self.assertRaises(ConnectionError):  # A load balancer needs a new connection.
+            while True:
+                bare.receive()
+        for client in clients:
+            eventually(lambda one=client: one.status, "the stream stays open")
+            self.assertEqual((client.status, client.details),
+                             (grpc.StatusCode.UNAVAILABLE, "this node is not ready: try another"))
+            # Its endpoints could be newer than this node's.
+            seen = len(client.responses)
+            news = eventually(lambda one=client, n=seen: one.resume().responses[n:], "no response")
+            self.assertEqual(news[0].kind, LISTENER)
+            client.close()
+        for node in (server, agent):
+            with AdsClient(f"127.0.0.1:{node.ports['grpc']}") as late:
+                late.subscribe(ENDPOINTS, ["v2.web"])
+                eventually(lambda: late.resume().endpoints("v2.web"), "no stale endpoints")
+
+        server.kill()
+        client = self.client(agent)  # The agent has kept the result of streams that ended.
+        for node in (server, other):
+            node.start(wait=False)
+        cluster.wait_for_leader()
+        instance["Service"]["Port"] = 2
+        eventually(lambda: server.put("/v1/catalog/register", instance).status == 200, "no write")
+        eventually(lambda: client.resume().endpoints("web")[0].port == 2, "no update")
+
+
 class Bootstrap(unittest.TestCase):
     def run_with(self, *flags):
         return subprocess.run([binary(), "xds", "bootstrap", *flags], capture_output=True,
@@ -94,6 +146,10 @@ class Bootstrap(unittest.TestCase):
         for client in ("-for=grpc", "-for=envoy"):
             self.assertNotIn("the-secret", json.dumps(json.loads(self.run_with(client).stdout)))
             self.assertIn("the-secret", self.run_with(client, "-include-token").stdout)
+
+    def test_the_node_has_a_locality_without_a_zone(self):
+        self.assertEqual(json.loads(self.run_with("-for=grpc").stdout)["node"]["locality"],
+                         {"zone": ""})
 
     def test_an_https_address_turns_tls_on(self):
         flags = ("-grpc-addr=https://[::1]:8503", "-ca-file=/ca.pem")

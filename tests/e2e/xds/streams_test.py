@@ -132,7 +132,7 @@ class Streams(unittest.TestCase):
     def test_only_changed_endpoints_are_pushed(self):
         names = ["web", "v2.web", "dotted.web", "unknown", "a//b", ""]
         clients = [self.client(node).subscribe(ENDPOINTS, names) for node in self.nodes]
-        self.register("web", 1, Tags=["v2", "dotted"])
+        self.register("web", 1, Tags=["v2"])
         self.register("web", 2)
         self.register("dotted.web", 3)
         for client in clients:
@@ -144,6 +144,52 @@ class Streams(unittest.TestCase):
         for client in clients:
             self.expect_ports(client, "web", [1])
             self.assertEqual([list(one.resources) for one in client.responses], [["web"]])
+
+    def test_a_dns_name_means_what_it_means_in_dns(self):
+        self.register("db", 1, Tags=["v2"], Locality={"Zone": "a"})
+        self.register("db", 2, Locality={"Zone": "b"},
+                      Ports=[{"Name": "sql", "Port": 2, "Default": True},
+                             {"Name": "rpc", "Port": 12}])
+        both = [(1, 0), (2, 1)]
+        wanted = {"db.service.consul": both, "DB.Service.dc1.Consul.": both,
+                  "_db._tcp.service.consul": both, "v2.db.service.consul": [(1, 0)],
+                  "db.service.rpc.port.consul": [(12, 0)], "db:rpc": [(12, 0)],
+                  "db.service.b.zone.consul": [(1, 1), (2, 0)], "db.query.consul": []}
+        for impostor in ("db.service.consul", "v2.db", "db.query.consul"):
+            self.register(impostor, 66)
+        for node in self.nodes:
+            client = self.client(node, node=xds_wire.node(zone="a"))
+            for kind in (ENDPOINTS, LISTENER):
+                client.subscribe(kind, [*wanted, "db.service.nowhere.consul"])
+            self.expect(lambda one=client: len(one.latest(LISTENER) or []), len(wanted) + 1)
+            self.assertEqual({name: sorted((one.port, one.priority)
+                                           for one in client.endpoints(name))
+                              for name in wanted}, wanted)
+            self.assertFalse(client.endpoints("db.service.nowhere.consul"))
+
+    def test_another_service_cannot_redirect_a_short_name(self):
+        names = ["cart.pay", "pay:rpc", "bill.api"]
+        self.register("pay", 1, Tags=["cart"], Ports=[{"Name": "rpc", "Port": 1, "Default": True}])
+        self.register("bill.api", 1)
+        self.register("api", 2)
+        early = {(node, name): self.client(node).subscribe(ENDPOINTS, [name])
+                 for node in self.nodes for name in names}
+        for (_, name), client in early.items():
+            self.expect_ports(client, name, [1])
+        self.register("cart.pay", 66)
+        self.register("pay:rpc", 66)
+        self.register("api", 66, Tags=["bill"])
+        for node in self.nodes:
+            self.expect(lambda at=node: self.metric(at, "conclave_xds_streams_ambiguous"), 3)
+            # A listener follows the assignments that are due.
+            late = self.client(node).subscribe(ENDPOINTS, names).subscribe(LISTENER, names)
+            eventually(lambda one=late: one.latest(LISTENER), "no listener")
+            self.assertIsNone(late.latest(ENDPOINTS))
+        for instance in ("pay-1", "bill.api-1"):
+            self.put("/v1/catalog/deregister", {"Node": "host", "ServiceID": instance})
+        for (_, name), client in early.items():
+            self.expect_ports(client, name, [])
+            self.assertEqual(len(client.responses), 2)
 
     def test_a_token_limits_what_a_stream_sees_until_its_revocation_ends_it(self):
         self.register("shop", 1)
@@ -256,11 +302,12 @@ class Streams(unittest.TestCase):
                     (CODE.UNAVAILABLE, "this node is stopping"))
         late = self.client(self.agent).subscribe(ENDPOINTS, ["lasting", "v1.lasting"])
         self.server.start()
-        self.expect_ports(late, "v1.lasting", [])
+        # The agent ends its streams if the restart takes long.
+        self.expect(lambda: late.resume().endpoints("v1.lasting"), [])
         self.register("lasting", 2)
         for client in (relayed, late):
-            self.expect_ports(client, "lasting", [1, 2])
-        self.assertEqual(len(relayed.responses), 2)
+            self.expect(lambda one=client: len(one.resume().endpoints("lasting") or []), 2)
+        self.assertEqual(len({one.version for one in relayed.responses}), 2)
 
     def test_consul_k8s_can_connect_log_in_and_log_out(self):
         key = self.enterContext(tempfile.TemporaryDirectory()) + "/key"

@@ -108,6 +108,17 @@ TEST(Endpoints, the_client_s_zone_comes_first_while_half_of_it_is_healthy) {
   EXPECT_EQ(shown(groups_of({{1, "passing", "b"}, {1, "passing", "a"}}, "a")), "0[1*2]");
 }
 
+TEST(Endpoints, panic_mode_serves_critical_instances_but_none_in_maintenance) {
+  std::vector<ServiceEntry> all = {entry_of({1, "critical"}), entry_of({2, "critical"})};
+  all[1].checks.push_back(all[1].checks.front());
+  all[1].checks.back().check_id = "_service_maintenance:web";
+  for (ServiceEntry& entry : all) {
+    entry.service.meta.emplace(panic_key, "true");
+    entry = routing_part(entry);
+  }
+  EXPECT_EQ(shown(group_endpoints(all, {"web"}, "")), "0[1*1]");
+}
+
 TEST(Endpoints, huge_weights_are_scaled_and_keep_their_ratio) {
   const auto groups = groups_of({{1},
                                  {.port = 2, .weights = {INT64_MAX, 1}},

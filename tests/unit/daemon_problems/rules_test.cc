@@ -110,6 +110,8 @@ const Cause causes[] = {
      "at 127.0.0.1:8502 (in use)."},
     {"xds_updates_rejected", "s2", [](Facts& f) { f.nodes[1].rejecting_xds_streams = 2; },
      "on 2 streams"},
+    {"xds_name_ambiguous", "s2", [](Facts& f) { f.nodes[1].ambiguous_xds_streams = 2; },
+     "on 2 streams"},
     {"xds_limit_reached", "s2", [](Facts& f) { f.nodes[1].xds_limits_reached = 1; },
      "1 xDS stream exceeded"},
     {"background_job_failing", "s2", [](Facts& f) { f.nodes[1].failing_jobs[0].failing_s = 130; },

@@ -77,8 +77,16 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
     agents_.emplace(loop_, shared.rpc_server, shared.metrics);
     agents_->add_lasting(api::RpcMethod::http, forwarded_handler(loop_, shared));
   }
-  if (shared.has_grpc_port)
-    grpc_port_.emplace(loop_, default_token_, shared.limits, xds::Limits{}, shared.metrics);
+  if (shared.has_grpc_port) {
+    const auto state = [replica = &shared.replica] {
+      const daemon::ReadinessFacts facts = daemon::readiness_facts(*replica);
+      return xds::NodeState{daemon::readiness_of(facts) == daemon::Readiness::ready,
+                            std::chrono::milliseconds(facts.silence_ms)};
+    };
+    grpc_port_.emplace(loop_,
+                       xds::Node{default_token_, state, {shared.dns, shared.settings->acl.enabled}},
+                       shared.limits, xds::Limits{}, shared.metrics);
+  }
   if (shared.etcd.options.client_url.empty()) return;
   api::HttpLimits limits = shared.limits;
   limits.client_pool = api::ClientPool::etcd;
@@ -122,15 +130,16 @@ void Front::start() {
 }
 
 void Front::reconfigure(const std::shared_ptr<const daemon::ServerSettings>& settings,
-                        const api::RouterOptions& options, const api::HttpLimits& limits) {
-  loop_.post([this, settings, options, limits] {
+                        const api::RouterOptions& options, const api::HttpLimits& limits,
+                        const dns::DnsOptions& dns) {
+  loop_.post([this, settings, options, limits, dns] {
     const bool has_other_rules = !are_equal(context_.settings->acl, settings->acl);
     context_.settings = settings;
     context_.grants = {};
     if (has_other_rules) hub_.end_waits();
     router_.reconfigure(options);
     server_.limit_connections_per_client(limits);
-    if (grpc_port_) grpc_port_->reconfigure(limits);
+    if (grpc_port_) grpc_port_->reconfigure(limits, {dns, settings->acl.enabled});
   });
 }
 

@@ -56,6 +56,7 @@ struct FrontShared {
   api::HttpLimits limits;
   bool etcd_requires_tls;
   bool has_grpc_port;
+  dns::DnsOptions dns;
   Nanos leader_hold;  ///< A request for the leader waits so long for one.
   const agent::OwnTokens& tokens;
   agent::EventCutoff& event_cutoff;
@@ -97,7 +98,8 @@ class Front {
   void serve(std::vector<HttpSocket> sockets);
   /// Takes what of a new configuration concerns HTTP. Any loop.
   void reconfigure(const std::shared_ptr<const daemon::ServerSettings>& settings,
-                   const api::RouterOptions& options, const api::HttpLimits& limits);
+                   const api::RouterOptions& options, const api::HttpLimits& limits,
+                   const dns::DnsOptions& dns);
   /// Stops serving; returns when connections are closed or `grace` is over. Any loop.
   Task<void> stop(Nanos grace);
   /// Ends the own thread, if there is one. Main, while nobody waits for this front.

@@ -202,6 +202,7 @@ void ServerRole::build_fronts(RoleParts& parts) {
                            http_limits(config),
                            config.etcd_requires_tls,
                            has_grpc_port(config),
+                           config.dns,
                            config.replica.rpc_hold_timeout,
                            parts.tokens,
                            event_cutoff_,
@@ -356,7 +357,8 @@ void ServerRole::reconfigure(const AgentConfig& config) {
   dns_.reconfigure(config.dns);
   set_zone(config);
   dns_directory_.permit(settings, dns_token());
-  for (const auto& front : fronts_) front->reconfigure(settings, *options, http_limits(config));
+  for (const auto& front : fronts_)
+    front->reconfigure(settings, *options, http_limits(config), config.dns);
   if (zookeeper_port_) zookeeper_port_->reconfigure();
   main_.post([this, config] {
     problems_->reconfigure(config);
