@@ -23,26 +23,23 @@ bool has_record(const Instance& instance, Type type) {
          fits(type, instance.tagged.v4) || fits(type, instance.tagged.v6);
 }
 
-void keep_best(std::vector<const Instance*>& chosen, Type type) {
-  std::erase_if(chosen, [&](const Instance* one) { return !has_record(*one, type); });
-  const auto is_warned = [](const Instance* one) { return one->warning; };
-  if (!std::ranges::all_of(chosen, is_warned)) std::erase_if(chosen, is_warned);
-}
-
-void prefer_zone(const ServiceFinding& found, const Selection& selection, Type type,
-                 std::vector<const Instance*>& chosen) {
-  const auto is_near = [&](const Instance& one) {
-    return equal_ignoring_case(one.zone, selection.zone) && is_selected(one, selection);
-  };
-  const auto registered = std::ranges::count_if(found.instances, is_near) +
-                          std::ranges::count_if(found.failing, is_near);
-  const auto usable = std::ranges::count_if(chosen, [&](const Instance* one) {
-    return is_near(*one) && one->weight > 0 && has_record(*one, type);
-  });
-  if (api::zone_has_enough(static_cast<std::size_t>(usable),
-                           static_cast<std::size_t>(registered))) {
-    std::erase_if(chosen, [&](const Instance* one) { return !is_near(*one); });
+std::vector<api::Candidate> candidates_for(const std::vector<const Instance*>& selected,
+                                           const ServiceFinding& found, const Selection& selection,
+                                           Type type) {
+  std::vector<api::Candidate> candidates;
+  candidates.reserve(selected.size() + found.failing.size());
+  for (const Instance* one : selected) {
+    candidates.push_back({.health = one->warning ? api::Health::warning : api::Health::passing,
+                          .weight = one->weight,
+                          .zone = one->zone,
+                          .has_address = has_record(*one, type)});
   }
+  for (const Instance& one : found.failing) {
+    if (is_selected(one, selection)) {
+      candidates.push_back({.health = api::Health::critical, .zone = one.zone});
+    }
+  }
+  return candidates;
 }
 
 }  // namespace
@@ -67,8 +64,16 @@ std::vector<const Instance*> select_instances(const ServiceFinding& found,
   for (const Instance& instance : found.instances) {
     if (is_selected(instance, selection)) chosen.push_back(&instance);
   }
-  if (selection.picks) keep_best(chosen, type);
-  if (!selection.zone.empty()) prefer_zone(found, selection, type, chosen);
+  // The lookup has routed the finding for plain questions, which includes panic mode.
+  if (!selection.picks && selection.zone.empty()) return chosen;
+  std::vector<api::Candidate> candidates = candidates_for(chosen, found, selection, type);
+  api::route(candidates,
+             {.way = selection.picks ? api::Way::pick : api::Way::dns, .zone = selection.zone});
+  std::size_t kept = 0;
+  for (std::size_t i = 0; i < chosen.size(); ++i) {
+    if (candidates[i].traffic == api::Traffic::served) chosen[kept++] = chosen[i];
+  }
+  chosen.resize(kept);
   return chosen;
 }
 

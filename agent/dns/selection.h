@@ -18,9 +18,8 @@ std::optional<std::uint16_t> port_of(const Instance& instance, std::string_view 
 /// Whether any instance has the selection's tag and port.
 bool has_match(const ServiceFinding& found, const Selection& selection);
 
-/// The instances with the selection's tag and port, in their order. These are only the instances of
-/// its zone while api::zone_has_enough(), for which an instance needs a weight and a record of
-/// that type.
+/// The instances that api::route() serves, in their order. An instance can take traffic only if it
+/// has a record of that type.
 std::vector<const Instance*> select_instances(const ServiceFinding& found,
                                               const Selection& selection, Type type);
 

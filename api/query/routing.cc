@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <utility>
 
 #include "base/core/text.h"
@@ -49,8 +50,7 @@ void prefer_passing(std::span<Candidate> candidates) {
   }
 }
 
-/// Counts the usable instances of each zone. Real services have few zones, so the search is linear,
-/// and further zones are not counted.
+/// Counts the usable instances of each zone. Real services have few zones, so the search is linear.
 class ZoneCounts {
  public:
   /// Returns the zone's new count.
@@ -63,7 +63,6 @@ class ZoneCounts {
   }
 
  private:
-  static constexpr std::size_t zones_max = 32;
   std::array<std::pair<std::string_view, std::size_t>, zones_max> zones_{};
 };
 
@@ -149,6 +148,29 @@ Routing route(std::span<Candidate> candidates, const Demand& demand) {
   return routing;
 }
 
+std::vector<ZoneReport> report_zones(std::span<const ServiceEntry> instances) {
+  std::set<std::string> zones;
+  for (const ServiceEntry& one : instances) {
+    const auto& locality = one.service.locality;
+    if (!locality || locality->zone.empty() || zones.size() == zones_max) continue;
+    zones.insert(to_lower_ascii(locality->zone));
+  }
+  std::vector<ZoneReport> reports;
+  for (const std::string& zone : zones) reports.push_back({.zone = zone});
+  for (const Way way : {Way::dns, Way::pick, Way::xds}) {
+    std::vector<Candidate> candidates = candidates_of(instances, {.way = way});
+    for (ZoneReport& report : reports) {
+      const Routing routing = route(candidates, {.way = way, .zone = report.zone});
+      if (!routing.stays_in_zone) report.left_by.emplace_back(way_names[std::to_underlying(way)]);
+      if (way != Way::dns) continue;
+      report.registered = routing.registered;
+      report.healthy = routing.usable;
+      report.healthy_elsewhere = routing.usable_elsewhere;
+    }
+  }
+  return reports;
+}
+
 std::optional<std::string> instance_ip(std::string_view node_address, const NodeService& service) {
   return canonical_ip(service.address.empty() ? node_address : service.address);
 }
@@ -162,28 +184,6 @@ std::optional<std::uint16_t> port_named(const NodeService& service, std::string_
   }
   if (port == 0 || !std::in_range<std::uint16_t>(port)) return std::nullopt;
   return static_cast<std::uint16_t>(port);
-}
-
-std::expected<InstanceEndpoint, NoTraffic> endpoint_of(const ServiceEntry& entry,
-                                                       std::string_view port_name) {
-  const auto has_status = [&](std::string_view status) {
-    return std::ranges::find(entry.checks, status, &HealthCheck::status) != entry.checks.end();
-  };
-  if (has_status("critical")) return std::unexpected(NoTraffic::critical);
-  const NodeService& service = entry.service;
-  const std::int64_t weight =
-      has_status("warning") ? service.weights.warning : service.weights.passing;
-  if (weight <= 0) return std::unexpected(NoTraffic::zero_weight);
-  const std::optional<std::uint16_t> port = port_named(service, port_name);
-  if (!port) return std::unexpected(NoTraffic::no_port);
-  std::optional<std::string> ip =
-      canonical_ip(service.address.empty() ? entry.node.address : service.address);
-  if (!ip) return std::unexpected(NoTraffic::no_ip_address);
-  return InstanceEndpoint{.ip = std::move(*ip), .port = *port, .weight = weight};
-}
-
-bool is_in_zone(const NodeService& service, std::string_view zone) {
-  return !zone.empty() && service.locality && equal_ignoring_case(service.locality->zone, zone);
 }
 
 }  // namespace conclave::api

@@ -3,9 +3,9 @@
 /// Which instances of a service get traffic. route() decides that for DNS, `pick`, xDS, `why` and
 /// the web interface. Pure.
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
-#include <expected>
 #include <optional>
 #include <span>
 #include <string>
@@ -33,6 +33,7 @@ enum class Way : std::uint8_t {
   pick,  ///< Takes an instance with a warning only if none passes.
   xds,   ///< Needs an IP address, a port and a weight.
 };
+inline constexpr std::array<std::string_view, 3> way_names = {"DNS", "pick", "xDS"};
 
 /// What a client asks for. "" = any. Names are compared without case.
 struct Demand {
@@ -54,6 +55,9 @@ enum class Traffic : std::uint8_t {
   no_port,
   no_address,
 };
+inline constexpr std::array<std::string_view, 9> traffic_names = {
+    "served",  "other_zone",  "not_selected", "maintenance", "critical",
+    "warning", "zero_weight", "no_port",      "no_address"};
 
 /// An instance as route() sees it.
 struct Candidate {
@@ -87,6 +91,29 @@ struct Routing {
 /// `usable_elsewhere`. The second comparison notices instances that deregistered when they failed.
 Routing route(std::span<Candidate> candidates, const Demand& demand);
 
+/// Zones of a service beyond this number are neither compared with nor reported.
+inline constexpr std::size_t zones_max = 32;
+
+/// What route() decides for the clients that prefer one zone, and ask for no tag or port.
+struct ZoneReport {
+  std::string zone;  ///< In lower case.
+  std::uint64_t registered = 0;
+  std::uint64_t healthy = 0;
+  std::uint64_t healthy_elsewhere = 0;
+  std::vector<std::string> left_by = {};  ///< The `way_names` whose clients use all zones.
+
+  static constexpr auto fields() {
+    using R = ZoneReport;
+    return FieldTable{field(0, "Zone", &R::zone), field(0, "Registered", &R::registered),
+                      field(0, "Healthy", &R::healthy),
+                      field(0, "HealthyElsewhere", &R::healthy_elsewhere),
+                      field(0, "LeftBy", &R::left_by)};
+  }
+};
+
+/// Sorted by zone. The numbers are those of DNS.
+std::vector<ZoneReport> report_zones(std::span<const ServiceEntry> instances);
+
 /// The instance's address in canonical form, without brackets. nullopt if it is no IP address.
 std::optional<std::string> instance_ip(std::string_view node_address, const NodeService& service);
 
@@ -102,20 +129,5 @@ struct InstanceEndpoint {
 
   friend bool operator==(const InstanceEndpoint&, const InstanceEndpoint&) = default;
 };
-
-/// Why an instance has no endpoint.
-enum class NoTraffic : std::uint8_t { critical, zero_weight, no_port, no_ip_address };
-
-std::expected<InstanceEndpoint, NoTraffic> endpoint_of(const ServiceEntry& entry,
-                                                       std::string_view port_name = {});
-
-/// Whether the instance is in the zone. Names are compared without case, and "" is no zone.
-bool is_in_zone(const NodeService& service, std::string_view zone);
-
-/// Whether a client's traffic stays in its zone, in which `healthy` of `registered` instances can
-/// take it. That needs half of them, so that no instance gets more than twice its usual load.
-constexpr bool zone_has_enough(std::size_t healthy, std::size_t registered) {
-  return healthy > 0 && 2 * healthy >= registered;
-}
 
 }  // namespace conclave::api

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "api/query/routing.h"
 #include "daemon/http/federation/failover.h"
 #include "daemon/read/catalog_read.h"
 #include "daemon/read/prepared_query_read.h"
@@ -15,21 +16,15 @@
 namespace conclave::daemon {
 namespace {
 
-enum class Health : std::uint8_t { passing, warning, critical };
-
-Health worse(Health so_far, std::string_view status) {
-  if (status == "critical") return Health::critical;
-  return status == "warning" ? std::max(so_far, Health::warning) : so_far;
-}
-
-Health health_of(const ReadRows& rows, const std::string& node, const std::string& service_id) {
-  Health health = Health::passing;
-  const auto judge = [&](const api::HealthCheck& check) {
-    health = worse(health, check.status);
-    return health != Health::critical;
+api::Health stored_health(const ReadRows& rows, const std::string& node,
+                          const std::string& service_id) {
+  api::Health health = api::Health::passing;
+  const auto add = [&](const api::HealthCheck& check) {
+    health = std::max(health, api::health_of(check.check_id, check.status));
+    return true;
   };
-  visit_service_checks(rows, node, "", judge);
-  if (health != Health::critical) visit_service_checks(rows, node, service_id, judge);
+  visit_service_checks(rows, node, "", add);
+  visit_service_checks(rows, node, service_id, add);
   return health;
 }
 
@@ -71,8 +66,8 @@ std::vector<dns::NamedPort> ports_of(const api::NodeService& service) {
   return ports;
 }
 
-dns::Instance instance_of(const api::Node& node, const api::NodeService& service, Health health,
-                          bool has_wan_addresses) {
+dns::Instance instance_of(const api::Node& node, const api::NodeService& service,
+                          const api::Candidate& candidate, bool has_wan_addresses) {
   dns::Instance instance;
   instance.node = node.node;
   instance.node_address = node.address;
@@ -85,8 +80,8 @@ dns::Instance instance_of(const api::Node& node, const api::NodeService& service
     instance.address = node.address;
   }
   instance.port = to_u16(service.port);
-  instance.warning = health == Health::warning;
-  instance.weight = to_u16(instance.warning ? service.weights.warning : service.weights.passing);
+  instance.warning = candidate.health == api::Health::warning;
+  instance.weight = to_u16(candidate.weight);
   instance.tags = service.tags;
   instance.ports = ports_of(service);
   if (service.address.empty()) {
@@ -101,17 +96,28 @@ dns::ServiceFinding look_up_service(const ReadRows& rows, const std::string& nam
                                     bool has_wan_addresses) {
   dns::ServiceFinding found;
   found.service = name;
+  std::vector<dns::Instance> all;
+  std::vector<api::Candidate> candidates;
   visit_wanted_instances(
       rows, name, {}, [&](const api::Node& node, const api::NodeService& service) {
-        const Health health = health_of(rows, node.node, service.id);
-        const std::string zone = service.locality ? service.locality->zone : "";
-        if (health != Health::critical) {
-          found.instances.push_back(instance_of(node, service, health, has_wan_addresses));
-          found.instances.back().zone = zone;
-        } else if (!zone.empty()) {
-          found.failing.push_back({.tags = service.tags, .ports = ports_of(service), .zone = zone});
-        }
+        api::Candidate& candidate = candidates.emplace_back(api::candidate_of(
+            node.address, service, stored_health(rows, node.node, service.id), {}));
+        all.push_back(instance_of(node, service, candidate, has_wan_addresses));
+        all.back().zone = std::exchange(candidate.zone, {});
       });
+  const bool is_panic = api::route(candidates, {}).is_panic;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    dns::Instance& one = all[i];
+    // Without zones, agents of every release answer with all of these instances.
+    if (is_panic) one.zone.clear();
+    if (candidates[i].traffic == api::Traffic::served) {
+      found.instances.push_back(std::move(one));
+    } else if (!one.zone.empty()) {
+      found.failing.push_back({.tags = std::move(one.tags),
+                               .ports = std::move(one.ports),
+                               .zone = std::move(one.zone)});
+    }
+  }
   return found;
 }
 
@@ -204,9 +210,9 @@ dns::ServiceFinding finding_of(const std::vector<api::ServiceEntry>& entries,
                                bool has_wan_addresses) {
   dns::ServiceFinding found;
   for (const api::ServiceEntry& entry : entries) {
-    Health health = Health::passing;
-    for (const api::HealthCheck& check : entry.checks) health = worse(health, check.status);
-    found.instances.push_back(instance_of(entry.node, entry.service, health, has_wan_addresses));
+    const api::Candidate candidate =
+        api::candidate_of(entry.node.address, entry.service, api::health_of(entry.checks), {});
+    found.instances.push_back(instance_of(entry.node, entry.service, candidate, has_wan_addresses));
   }
   return found;
 }

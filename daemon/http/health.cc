@@ -4,9 +4,12 @@
 #include <utility>
 #include <vector>
 
+#include "api/codec/writer.h"
+#include "api/query/routing.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
 #include "daemon/http/read.h"
+#include "daemon/http/views/obstacle_view.h"
 #include "daemon/read/health_read.h"
 
 namespace conclave::daemon {
@@ -109,7 +112,66 @@ struct ChecksInState {
   }
 };
 
+struct InstanceTraffic {
+  std::string node;
+  std::string id;
+  std::string traffic;    ///< For an xDS client without a zone, which needs the most.
+  bool is_panic = false;  ///< It is served although it is critical.
+
+  static constexpr auto fields() {
+    using T = InstanceTraffic;
+    return api::FieldTable{api::field(0, "Node", &T::node), api::field(0, "ID", &T::id),
+                           api::field(0, "Traffic", &T::traffic),
+                           api::field(0, "Panic", &T::is_panic)};
+  }
+};
+
+struct TrafficReport {
+  bool is_panic = false;
+  std::vector<InstanceTraffic> instances = {};
+  std::vector<api::ZoneReport> zones = {};
+
+  static constexpr auto fields() {
+    using T = TrafficReport;
+    return api::FieldTable{api::field(0, "Panic", &T::is_panic),
+                           api::field(0, "Instances", &T::instances),
+                           api::field(0, "Zones", &T::zones)};
+  }
+};
+
+struct ServiceTraffic {
+  static constexpr ReadStyle style = health_style;
+  std::string service;
+
+  Interest interest() const { return wait_for(TopicKind::service, service); }
+  Evaluation operator()(const ReadRows& rows, ListOutput& output) const {
+    const auto [entries, index] = list_health(rows, service, {}, false);
+    constexpr api::Demand xds{.way = api::Way::xds};
+    std::vector<api::Candidate> in_dns = api::candidates_of(entries, {});
+    std::vector<api::Candidate> in_xds = api::candidates_of(entries, xds);
+    api::route(in_xds, xds);
+    TrafficReport report{.is_panic = api::route(in_dns, {}).is_panic,
+                         .zones = api::report_zones(entries)};
+    for (std::size_t i = 0; i < entries.size(); ++i) {
+      report.instances.push_back(
+          {.node = entries[i].node.node,
+           .id = entries[i].service.id,
+           .traffic = std::string(api::traffic_names[std::to_underlying(in_xds[i].traffic)]),
+           .is_panic = report.is_panic && in_dns[i].traffic == api::Traffic::served});
+    }
+    api::write_json(output.text(), report);
+    return {.index = index};
+  }
+};
+
 }  // namespace
+
+Task<api::Response> obstacle_view::traffic(ServerContext* context, Requester requester,
+                                           api::Request request, std::string name) {
+  if (name.empty()) return refused(ErrorCode::bad_request, "Missing service name");
+  return serve_read(context, std::move(requester), std::move(request),
+                    ServiceTraffic{std::move(name)});
+}
 
 Task<api::Response> health::service(ServerContext* context, Requester requester,
                                     api::Request request, std::string name) {

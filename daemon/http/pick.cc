@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdlib>
+#include <deque>
 #include <mutex>
 #include <string>
 #include <utility>
@@ -88,74 +89,68 @@ Result<PickRequest> read_request(api::Request& request, const Requester& request
   return wanted;
 }
 
-/// The passing instances or, if there are none, those in warning state.
-struct Healthy {
-  std::vector<StoredEntry> entries;
-  bool is_warned = false;
-  std::uint64_t index = 0;
-  std::size_t registered_in_zone = 0;  ///< Wanted instances of any status.
+struct ServedEntry {
+  StoredEntry entry;
+  std::int64_t weight = 0;
 };
 
-Healthy find_healthy(const ReadRows& rows, const PickRequest& wanted) {
-  std::vector<StoredEntry> warned;
-  Healthy found;
-  const auto take = [&](StoredEntry&& entry) {
-    bool is_passing = true;
-    bool is_critical = false;
-    for (const StoredRow<api::HealthCheck>& check : entry.checks) {
-      const std::string_view status = check.text<&api::HealthCheck::status>();
-      is_critical = is_critical || status == "critical";
-      is_passing = is_passing && status == "passing";
-    }
-    if (is_critical && wanted.zone.empty()) return;
+struct ServedEntries {
+  std::vector<ServedEntry> entries;
+  std::uint64_t index = 0;
+};
+
+api::Health health_of_entry(const StoredEntry& entry) {
+  api::Health health = api::Health::passing;
+  for (const StoredRow<api::HealthCheck>& check : entry.checks) {
+    health = std::max(health, api::health_of(check.text<&api::HealthCheck::check_id>(),
+                                             check.text<&api::HealthCheck::status>()));
+  }
+  return health;
+}
+
+ServedEntries find_served(const ReadRows& rows, const PickRequest& wanted) {
+  const api::Demand demand{.way = api::Way::pick, .port = wanted.port, .zone = wanted.zone};
+  std::vector<StoredEntry> entries;
+  std::vector<api::Candidate> candidates;
+  std::deque<std::string> zones;
+  ServedEntries found;
+  found.index = list_health(rows, wanted.service, wanted.filter, false, [&](StoredEntry&& entry) {
     if (!wanted.expression.accepts_all() && !wanted.expression.accepts(entry.read())) return;
-    if (!wanted.port.empty() || !wanted.zone.empty()) {
-      const api::NodeService service = entry.service.read();
-      if (!wanted.port.empty() && !api::port_named(service, wanted.port)) return;
-      if (api::is_in_zone(service, wanted.zone)) ++found.registered_in_zone;
-    }
-    if (is_critical) return;
-    (is_passing ? found.entries : warned).push_back(std::move(entry));
-  };
-  found.index = list_health(rows, wanted.service, wanted.filter, false, take);
-  found.is_warned = found.entries.empty();
-  if (found.is_warned) found.entries = std::move(warned);
-  return found;
-}
-
-std::int64_t weight_of(const api::NodeService& service, const Healthy& healthy) {
-  return healthy.is_warned ? service.weights.warning : service.weights.passing;
-}
-
-/// Drops the instances of other zones, if this one has enough.
-void prefer_zone(std::string_view zone, Healthy& healthy) {
-  if (healthy.registered_in_zone == 0) return;
-  const auto usable = std::ranges::count_if(healthy.entries, [&](const StoredEntry& entry) {
     const api::NodeService service = entry.service.read();
-    return api::is_in_zone(service, zone) && weight_of(service, healthy) > 0;
+    api::Candidate& candidate = candidates.emplace_back(api::candidate_of(
+        entry.node.text<&api::Node::address>(), service, health_of_entry(entry), demand));
+    candidate.zone = zones.emplace_back(candidate.zone);
+    entries.push_back(std::move(entry));
   });
-  if (!api::zone_has_enough(static_cast<std::size_t>(usable), healthy.registered_in_zone)) return;
-  std::erase_if(healthy.entries, [&](const StoredEntry& entry) {
-    return !api::is_in_zone(entry.service.read(), zone);
-  });
+  if (api::route(candidates, demand).is_panic) {
+    // Only panic mode depends on the instances that the filters have dropped.
+    list_health(rows, wanted.service, {}, false, [&](StoredEntry&& entry) {
+      candidates.push_back({.health = health_of_entry(entry), .is_selected = false});
+    });
+    api::route(candidates, demand);
+  }
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    if (candidates[i].traffic != api::Traffic::served) continue;
+    found.entries.push_back({std::move(entries[i]), candidates[i].weight});
+  }
+  return found;
 }
 
 std::string_view host_of(const StoredEntry& entry) { return entry.node.text<&api::Node::node>(); }
 
-void keep_nearest(const ReadRows& rows, const Viewpoint& from, std::vector<StoredEntry>& entries) {
+void keep_nearest(const ReadRows& rows, const Viewpoint& from, std::vector<ServedEntry>& entries) {
   const std::string node = from.node(rows);
   if (node.empty()) return;
   std::vector<std::string_view> names;
-  for (const StoredEntry& entry : entries) names.push_back(host_of(entry));
-  std::vector<StoredEntry> closest;
+  for (const ServedEntry& one : entries) names.push_back(host_of(one.entry));
+  std::vector<ServedEntry> closest;
   for (const std::size_t at : nearest(rows, node, names)) closest.push_back(std::move(entries[at]));
   entries = std::move(closest);
 }
 
-std::vector<PickCandidate> candidates_of(const Healthy& healthy) {
+std::vector<PickCandidate> candidates_of(const ServedEntries& healthy) {
   std::vector<PickCandidate> candidates;
-  for (const StoredEntry& entry : healthy.entries) {
-    const std::int64_t weight = weight_of(entry.service.read(), healthy);
+  for (const auto& [entry, weight] : healthy.entries) {
     // NUL cannot be part of a name.
     std::string name(host_of(entry));
     name.append(1, '\0').append(entry.service.text<&api::NodeService::id>());
@@ -177,8 +172,7 @@ std::string address_of(const api::ServiceEntry& entry, std::string_view port_nam
 
 Evaluation pick_now(ServerContext& context, const ReadRows& rows, const PickRequest& wanted,
                     std::string_view list, std::string& body) {
-  Healthy healthy = find_healthy(rows, wanted);
-  prefer_zone(wanted.zone, healthy);
+  ServedEntries healthy = find_served(rows, wanted);
   keep_nearest(rows, wanted.from, healthy.entries);
   if (healthy.entries.empty()) {
     body = "This service has no healthy instance";
@@ -190,7 +184,7 @@ Evaluation pick_now(ServerContext& context, const ReadRows& rows, const PickRequ
   const std::size_t picked =
       pick_one(wanted.options, candidates, context.wide->picks.of(list), context.rng);
   lock.unlock();
-  const StoredEntry& entry = healthy.entries[picked];
+  const StoredEntry& entry = healthy.entries[picked].entry;
   if (wanted.as_text) {
     body = address_of(entry.read(), wanted.port);
     return {.index = healthy.index, .form = Form::stored};

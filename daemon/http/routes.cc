@@ -69,6 +69,7 @@ constexpr Endpoint server_endpoints[] = {
     {get, "/v1/etcd/lease/", etcd_view::lease, parts},
     {get, "/v1/internal/ui/search", search_view::names, parts},
     {get, "/v1/internal/ui/obstacles", obstacle_view::list, parts},
+    {get, "/v1/internal/ui/traffic/", obstacle_view::traffic, parts},
 
     {get, "/v1/zookeeper/status", zookeeper_view::status, operator_read},
     {get, "/v1/zookeeper/node", zookeeper_view::node, parts},

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <set>
 #include <string_view>
 
 #include "api/model/once.h"
+#include "api/query/routing.h"
 #include "base/core/text.h"
 #include "daemon/members/quorum/dead_servers.h"
 #include "daemon/read/scanned_rows.h"
@@ -21,6 +23,7 @@
 #include "daemon/tables/once.h"
 #include "daemon/tables/queues.h"
 #include "daemon/tables/restore/aftermath.h"
+#include "daemon/tables/services.h"
 
 namespace conclave::daemon::problems {
 namespace {
@@ -29,8 +32,7 @@ constexpr std::size_t output_bytes_max = 200;
 constexpr std::string_view liveness_check = "serfHealth";
 
 bool is_maintenance(const api::HealthCheck& check) {
-  return check.check_id == "_node_maintenance" ||
-         check.check_id.starts_with("_service_maintenance");
+  return api::health_of(check.check_id, check.status) == api::Health::maintenance;
 }
 
 FailingCheck failing_check(const api::HealthCheck& check) {
@@ -69,16 +71,34 @@ void scan_members(const ReadRows& rows, StateFacts& facts) {
   });
 }
 
+/// Whether a service whose instances all fail is in panic mode. `drained` has the service_key() of
+/// each instance in maintenance, with an empty ID for a whole node.
+bool is_in_panic(const ReadRows& rows, std::string_view name,
+                 const std::set<std::string>& drained) {
+  std::vector<api::Candidate> candidates;
+  visit_instances(rows, name, [&](const ServiceRef& ref) {
+    const auto service = find_service(rows, ref.node, ref.id);
+    const bool is_drained = drained.contains(service_key(ref.node, ref.id)) ||
+                            drained.contains(service_key(ref.node, ""));
+    candidates.push_back({.health = is_drained ? api::Health::maintenance : api::Health::critical,
+                          .allows_panic = service && api::allows_panic(*service)});
+    return true;
+  });
+  return api::route(candidates, {}).is_panic;
+}
+
 void scan_health(const ReadRows& rows, StateFacts& facts) {
   std::map<std::string, FailingCheck> by_service;
   // Maintenance and the checks of nodes explain only a service that is down without another cause.
   std::map<std::string, FailingCheck> in_maintenance;
   std::map<std::string, FailingCheck> by_node;
+  std::set<std::string> drained;
   // The index by status would point to rows that a scan skips as damaged.
   rows.scan_prefix(table_key(Table::checks), [&](std::string_view, std::string_view row) {
     const StoredRow<api::HealthCheck> stored(row);
     if (stored.text<&api::HealthCheck::status>() != "critical") return true;
     const api::HealthCheck check = stored.read();
+    if (is_maintenance(check)) drained.insert(service_key(check.node, check.service_id));
     if (check.service_id.empty()) {
       by_node.try_emplace(to_lower_ascii(check.node), failing_check(check));
     } else if (is_maintenance(check)) {
@@ -104,6 +124,7 @@ void scan_health(const ReadRows& rows, StateFacts& facts) {
     };
     explain(by_service, service.name);
     if (service.instances_critical < service.instances) return;
+    failing.is_in_panic = is_in_panic(rows, service.name, drained);
     explain(in_maintenance, service.name);
     for (const std::string& node : service.nodes) explain(by_node, node);
   });

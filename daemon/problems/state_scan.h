@@ -26,6 +26,7 @@ struct FailingService {
   std::uint64_t critical = 0;
   /// One of the service's own critical checks; nullopt = only checks of its nodes fail.
   std::optional<FailingCheck> check = {};
+  bool is_in_panic = false;
 };
 
 struct FailingOnceJob {

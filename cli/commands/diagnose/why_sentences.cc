@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "api/model/agentless.h"
+#include "api/query/routing.h"
 #include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
@@ -30,8 +31,7 @@ constexpr std::size_t explained_events_max = 5;
 bool fails(const api::HealthCheck& check) { return check.status != "passing"; }
 
 bool is_critical(const api::ServiceEntry& instance) {
-  return std::ranges::any_of(instance.checks,
-                             [](const auto& check) { return check.status == "critical"; });
+  return api::health_of(instance.checks) >= api::Health::critical;
 }
 
 /// Quotes check output on a single line, truncated if it is long.
@@ -122,10 +122,14 @@ std::string explain_check(const api::HealthCheck& check, const std::string& whos
         check.node == api::agentless_node ? "any server" : printable(check.node));
   }
   const std::string& name = check.name.empty() ? check.check_id : check.name;
-  return fmt::format("{} is failing: check \"{}\" is {}{}, {}.", whose, printable(name),
-                     printable(check.status), when,
-                     check.type == "ttl" && check.output.empty() ? "with no TTL update received"
-                                                                 : quote_output(check.output));
+  const bool is_failing = check.status == "critical";
+  // A check that was never updated looks like one that was failed without a note.
+  const bool may_be_new = is_failing && check.type == "ttl" && check.output.empty() &&
+                          check.modify_index == check.create_index;
+  return fmt::format(
+      "{} {}: check \"{}\" is {}{}, {}.", whose, is_failing ? "is failing" : "has a warning",
+      printable(name), printable(check.status), when,
+      may_be_new ? "and no TTL update has passed it yet" : quote_output(check.output));
 }
 
 /// Collects one sentence per failing check, critical checks first.

@@ -20,17 +20,19 @@ namespace conclave::cli {
 namespace {
 
 /// A critical instance is explained by its checks.
-constexpr std::array<std::pair<api::NoTraffic, std::string_view>, 3> traffic_reasons = {{
-    {api::NoTraffic::zero_weight, "the weight for the current status is 0"},
-    {api::NoTraffic::no_port, "no valid port is registered"},
-    {api::NoTraffic::no_ip_address, "the address is not an IP address"},
+constexpr std::array<std::pair<api::Traffic, std::string_view>, 3> traffic_reasons = {{
+    {api::Traffic::zero_weight, "the weight for the current status is 0"},
+    {api::Traffic::no_port, "no valid port is registered"},
+    {api::Traffic::no_address, "the address is not an IP address"},
 }};
 
 std::string explain_omissions(const std::vector<api::ServiceEntry>& instances) {
-  std::map<api::NoTraffic, std::vector<std::string>> omitted;
-  for (const api::ServiceEntry& instance : instances) {
-    const auto endpoint = api::endpoint_of(instance);
-    if (!endpoint) omitted[endpoint.error()].push_back(place_of(instance));
+  std::map<api::Traffic, std::vector<std::string>> omitted;
+  constexpr api::Demand xds{.way = api::Way::xds};
+  std::vector<api::Candidate> candidates = api::candidates_of(instances, xds);
+  api::route(candidates, xds);
+  for (std::size_t i = 0; i < instances.size(); ++i) {
+    omitted[candidates[i].traffic].push_back(place_of(instances[i]));
   }
   std::string text;
   for (const auto& [reason, words] : traffic_reasons) {
@@ -59,40 +61,38 @@ std::string explain_unusable(const std::vector<api::ServiceEntry>& instances) {
 
 std::string explain_warnings(const std::vector<api::ServiceEntry>& instances) {
   const bool has_warning = std::ranges::any_of(instances, [](const api::ServiceEntry& one) {
-    return std::ranges::count(one.checks, "warning", &api::HealthCheck::status) > 0;
+    return api::health_of(one.checks) == api::Health::warning;
   });
   return has_warning ? " A warning hides an instance from ?passing, from DNS with only_passing, "
                        "and from `pick` while another one passes."
                      : "";
 }
 
-/// DNS and `pick` also count an instance that xDS cannot use.
-bool is_healthy_with_weight(const api::ServiceEntry& instance) {
-  const auto endpoint = api::endpoint_of(instance);
-  return endpoint || (endpoint.error() != api::NoTraffic::critical &&
-                      endpoint.error() != api::NoTraffic::zero_weight);
+std::string explain_panic(const std::vector<api::ServiceEntry>& instances) {
+  std::vector<api::Candidate> candidates = api::candidates_of(instances, {});
+  if (!api::route(candidates, {}).is_panic) return "";
+  const auto served =
+      std::ranges::count(candidates, api::Traffic::served, &api::Candidate::traffic);
+  return fmt::format(" Panic mode applies: DNS, `pick` and xDS serve {} until one recovers.",
+                     counted(static_cast<std::size_t>(served), "critical instance"));
+}
+
+std::string zones_used(const api::ZoneReport& zone) {
+  if (zone.left_by.empty()) return "no other zone";
+  if (zone.left_by.size() == api::way_names.size()) return "all zones";
+  return fmt::format("all zones with {}, and stay in it otherwise", in_words(zone.left_by));
 }
 
 std::string explain_zones(const std::vector<api::ServiceEntry>& instances) {
-  struct ZoneCount {
-    std::size_t healthy = 0;
-    std::size_t registered = 0;
-  };
-  std::map<std::string, ZoneCount> zones;
-  for (const api::ServiceEntry& instance : instances) {
-    const auto& locality = instance.service.locality;
-    ZoneCount& count = zones[locality ? to_lower_ascii(locality->zone) : ""];
-    ++count.registered;
-    if (is_healthy_with_weight(instance)) ++count.healthy;
-  }
-  if (zones.size() == 1) return "";
   std::string text;
-  for (const auto& [zone, count] : zones) {
-    if (zone.empty()) continue;
+  for (const api::ZoneReport& zone : api::report_zones(instances)) {
+    if (zone.registered == instances.size()) continue;
+    const bool is_smaller = zone.healthy > 0 && zone.healthy_elsewhere > zone.healthy;
     text += fmt::format(
-        " Zone {} has {} of {} healthy, so clients that prefer it use {}.", printable(zone),
-        count.healthy, count.registered,
-        api::zone_has_enough(count.healthy, count.registered) ? "no other zone" : "all zones");
+        " Zone {} has {} of {} healthy{}, so clients that prefer it use {}.", printable(zone.zone),
+        zone.healthy, zone.registered,
+        is_smaller ? fmt::format(" and another zone has {}", zone.healthy_elsewhere) : "",
+        zones_used(zone));
   }
   return text;
 }
@@ -107,8 +107,8 @@ std::string place_of(const api::ServiceEntry& instance) {
 }
 
 std::string explain_traffic(const std::vector<api::ServiceEntry>& instances) {
-  return explain_unusable(instances) + explain_warnings(instances) + explain_omissions(instances) +
-         explain_zones(instances);
+  return explain_panic(instances) + explain_unusable(instances) + explain_warnings(instances) +
+         explain_omissions(instances) + explain_zones(instances);
 }
 
 }  // namespace conclave::cli

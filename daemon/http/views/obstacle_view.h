@@ -7,5 +7,7 @@
 namespace conclave::daemon::obstacle_view {
 
 Handler list;
+/// /v1/internal/ui/traffic/:service: what keeps traffic from each instance and zone (health.cc).
+Handler traffic;
 
 }  // namespace conclave::daemon::obstacle_view

@@ -24,6 +24,14 @@ Cases service_down(const Facts& facts) {
   return cases;
 }
 
+Cases service_in_panic(const Facts& facts) {
+  Cases cases;
+  for (const FailingService& service : facts.state.failing_services) {
+    if (service.is_in_panic) cases.push_back({service.name});
+  }
+  return cases;
+}
+
 /// A failed node is one problem, and not another one for each of its services.
 Cases service_degraded(const Facts& facts) {
   Cases cases;
@@ -131,6 +139,9 @@ Cases lock_contended(const Facts& facts) {
 constexpr Rule workload_table[] = {
     {"service_down", Severity::critical, Kind::service, service_down,
      "No healthy instances of {0}.", "", "conclave why {0}", Audience::readers},
+    {"service_in_panic", Severity::warning, Kind::service, service_in_panic,
+     "{0} is in panic mode, so its critical instances get traffic.", "", "conclave why {0}",
+     Audience::readers},
     {"node_down", Severity::warning, Kind::node, node_down, "No response from {0}.",
      "Start its agent. If the host is gone for good, run `conclave force-leave {word}`.",
      "conclave why {0}", Audience::readers},

@@ -25,7 +25,7 @@ from server_process import ServerProcess
 NOT_DESCRIBED = ("/v1/acl/oidc/", "/v1/acl/replication", "/v1/internal/acl/",
                  "/v1/internal/restore-part/", "/v1/internal/ui/obstacles", "/v1/acl/create",
                  "/v1/acl/update", "/v1/acl/destroy", "/v1/acl/info", "/v1/acl/clone",
-                 "/v1/acl/list", "/v1/acl/rules")
+                 "/v1/acl/list", "/v1/acl/rules", "/v1/internal/ui/traffic/")
 
 
 def generated():

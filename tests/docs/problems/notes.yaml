@@ -193,7 +193,9 @@ problems:
       when: A server has several encryption keys, and they have not changed for a minute.
   Services, jobs, queues and locks:
     service_down:
-      when: Every instance of a service is critical, so DNS returns none.
+      when: Every instance of a service is critical, so DNS returns none, except in panic mode.
+    service_in_panic:
+      when: A service is down, and is served in [panic mode](discovery.md#panic-mode).
     service_degraded:
       when: A check of some instances is critical; maintenance does not count.
     node_down:

@@ -13,16 +13,19 @@ class Workload(AdviceCase):
         self.site.must("PUT", f"/v1/{path}", body)
 
     @follows("service_down", "service_degraded", "node_check_failing", "node_without_agent",
-             lasting=("check_flapping",))
+             "service_in_panic", lasting=("check_flapping",))
     def test_services_and_checks(self) -> None:
         self.start()
         for name in ("web-1", "web-2"):
             self.put("agent/service/register",
-                     {"Name": "web", "ID": name, "Check": {"CheckID": name, "TTL": "1h"}})
+                     {"Name": "web", "ID": name, "Check": {"CheckID": name, "TTL": "1h"},
+                      "Meta": {"panic-mode": "true"}})
+        self.follow("service_in_panic", shows="Panic mode")
         for rule, name in (("service_down", "web-1"), ("service_degraded", "web-2")):
             self.follow(rule, shows=name)
             self.put(f"agent/check/pass/{name}")
             self.ends(rule)
+        self.ends("service_in_panic")
 
         self.put("agent/check/register", {"Name": "raid", "TTL": "1h"})
         self.follow("node_check_failing", shows="raid")

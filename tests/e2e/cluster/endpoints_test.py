@@ -56,6 +56,7 @@ STEPS = [
     ("GET", "/v1/etcd/status", None, '{"Enabled":false,"InUse":false,'),
     ("GET", "/v1/etcd/keys", None, '{"Keys":[],"More":false}'),
     ("GET", "/v1/internal/ui/obstacles?name=a", None, "[]"),
+    ("GET", "/v1/internal/ui/traffic/a", None, '"Panic":false'),
     ("GET", "/v1/internal/ui/search?resource=etcd&name=a", None, '"Names":[]'),
     ("GET", "/v1/etcd/changes", None, '{"Changes":[],'),
     ("GET", "/v1/etcd/leases", None, '{"Leases":[],"More":false}'),

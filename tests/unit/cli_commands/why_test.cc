@@ -70,6 +70,22 @@ TEST_F(WhyShell, zones_say_where_their_clients_go) {
       << out();
 }
 
+TEST_F(WhyShell, a_warning_is_no_failure_and_sends_only_pick_to_other_zones) {
+  answers("/v1/health/service/web",
+          "[" + placed("a", R"("Port":80,"Locality":{"Zone":"east"})", "warning") + "," +
+              placed("b", R"("Port":81)", "passing") + "]");
+  EXPECT_EQ(run({"why", "web"}), 0) << err();
+  EXPECT_FALSE(out().contains("failing")) << out();
+  EXPECT_TRUE(out().ends_with("use all zones with pick, and stay in it otherwise.\n")) << out();
+}
+
+TEST_F(WhyShell, an_updated_ttl_check_without_output_is_not_called_silent) {
+  const std::string fields = R"(,"Type":"ttl","CreateIndex":3,"ModifyIndex":5)";
+  answers("/v1/health/service/web", "[" + instance("a", check("t", "critical", "", fields)) + "]");
+  EXPECT_EQ(run({"why", "web"}), 0) << err();
+  EXPECT_TRUE(out().ends_with("is critical, with no output.\n")) << out();
+}
+
 TEST_F(WhyShell, failed_node_is_reported_once) {
   const std::string gone = check("serfHealth", "critical", "Agent not live or unreachable");
   answers("/v1/health/service/web", "[" + instance("a", gone) + "," + instance("b", gone) + "]");

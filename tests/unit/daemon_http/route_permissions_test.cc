@@ -106,6 +106,7 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
       {get_it, "/v1/internal/ui/services", "/v1/internal/ui/services", ".-!!!"},
       {get_it, "/v1/internal/ui/obstacles", "/v1/internal/ui/obstacles?name=h", "+-+++"},
       {get_it, "/v1/internal/ui/search", "/v1/internal/ui/search?resource=key&name=h", ".-+++"},
+      {get_it, "/v1/internal/ui/traffic/:", "/v1/internal/ui/traffic/hidden", ".-!!!"},
       {get_it, "/v1/internal/ui/nodes", "/v1/internal/ui/nodes", ".-!!!"},
       {get_it, "/v1/internal/ui/node/:", "/v1/internal/ui/node/hidden", ".-!!!"},
       {get_it, "/v1/catalog/service/:", "/v1/catalog/service/hidden", ".-!!!"},

@@ -177,6 +177,11 @@ const Cause causes[] = {
 
     {"service_down", "web", [](Facts& f) { f.state.failing_services = {{"web", 2, 2}}; },
      "No healthy instances of web."},
+    {"service_in_panic", "web",
+     [](Facts& f) {
+       f.state.failing_services = {{.name = "web", .instances = 1, .is_in_panic = true}};
+     },
+     "web is in panic mode"},
     {"service_degraded", "web",
      [](Facts& f) { f.state.failing_services = {{"web", 5, 2, FailingCheck{}}, {"db", 5, 2}}; },
      "failing: 2 of 5."},

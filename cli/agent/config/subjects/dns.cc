@@ -37,7 +37,7 @@ constexpr KeyRule dns_keys[] = {
     {"dns_config.only_passing", CONCLAVE_FIELD(dns.only_passing),
      "omit instances whose checks are in the warning state", reloads},
     {"dns_config.prefer_zone", boolean,
-     "Conclave only: answer with the instances in locality.zone while half of them are healthy",
+     "Conclave only: answer with the instances in locality.zone while enough are healthy",
      Default{"false"}, reloads, compared_if_set},
     {"dns_config.recursor_strategy", text,
      "order in which recursors are tried: sequential or random", Default{"sequential"}, reloads},
