@@ -81,4 +81,15 @@ await browse({ acceptDownloads: true }, async (page, open) => {
   for (const text of ['its address is not an IP address', 'sql 5432', 'east: 1 of 1 healthy']) {
     await page.getByText(text).waitFor();
   }
+  await page.getByText('use all zones with xDS').waitFor();
+  await put(
+    '/v1/catalog/register',
+    JSON.stringify({
+      Node: 'far',
+      Address: '::1',
+      Service: { ...Service, Meta: { 'panic-mode': 'true' } },
+      Check: { Name: 'sql', ServiceID: 'far', Status: 'critical' },
+    }),
+  );
+  await page.getByText('gets traffic although it is critical').waitFor();
 });

@@ -52,6 +52,23 @@ export interface Instance {
   Checks: Check[];
 }
 
+/** The server's decision about which instances of a service get traffic. */
+export interface Traffic {
+  Instances: {
+    Node: string;
+    ID: string;
+    Traffic: 'served' | 'maintenance' | 'critical' | 'zero_weight' | 'no_port' | 'no_address';
+    Panic: boolean;
+  }[];
+  Zones: {
+    Zone: string;
+    Registered: number;
+    Healthy: number;
+    HealthyElsewhere: number;
+    LeftBy: string[];
+  }[];
+}
+
 export interface Member {
   Name: string;
   Addr: string;

@@ -3,7 +3,7 @@
   import { pathOf } from '../../api/client';
   import { endpoint, worst } from '../../api/health';
   import { live } from '../../api/live.svelte';
-  import type { Instance } from '../../api/types';
+  import type { Instance, Traffic } from '../../api/types';
   import Facts from '../../parts/Facts.svelte';
   import Heading from '../../parts/Heading.svelte';
   import Loaded from '../../parts/Loaded.svelte';
@@ -14,7 +14,6 @@
   import CheckHistory from './CheckHistory.svelte';
   import Checks from './Checks.svelte';
   import InstanceActions from './InstanceActions.svelte';
-  import { noTraffic, zoneHealth } from './traffic';
 
   interface Props {
     name: string;
@@ -28,13 +27,23 @@
     instances.data?.find((one) => one.Node.Node === node && one.Service.ID === id),
   );
   const others = $derived(href(['services', name]));
-  const omitted = $derived(found && noTraffic(found));
+  const traffic = live<Traffic>(() => `/v1/internal/ui/traffic/${pathOf(name)}`);
+  const verdict = $derived(
+    traffic.data?.Instances.find((one) => one.Node === node && one.ID === id),
+  );
   const zone = $derived(found?.Service.Locality?.Zone);
 
   function zoneText(own: string): string {
-    const { healthy, all, isEnough } = zoneHealth(instances.data ?? [], own);
-    const values = { zone: own, healthy: number(healthy), all: number(all) };
-    return t(isEnough ? 'instance.zone.enough' : 'instance.zone.short', values);
+    const lower = own.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
+    const report = traffic.data?.Zones.find((one) => one.Zone === lower);
+    if (!report) return own;
+    return t(report.LeftBy.length === 0 ? 'instance.zone.enough' : 'instance.zone.short', {
+      zone: own,
+      healthy: number(report.Healthy),
+      all: number(report.Registered),
+      other: number(report.HealthyElsewhere),
+      ways: report.LeftBy.join(', '),
+    });
   }
 </script>
 
@@ -52,11 +61,15 @@
     {#if found}
       <div class="columns">
         <div class="stack">
-          {#if omitted}
+          {#if verdict?.Panic}
+            <Note kind="warn" title={t('traffic.panic')} text={t('traffic.panic.hint')} />
+          {/if}
+          {#if verdict && verdict.Traffic !== 'served'}
+            {const getsNone = $derived(['critical', 'maintenance'].includes(verdict.Traffic))}
             <Note
               kind="warn"
-              title={t(omitted === 'critical' ? 'traffic.none' : 'traffic.no-xds')}
-              text={t(`traffic.${omitted}`)}
+              title={t(getsNone ? 'traffic.none' : 'traffic.no-xds')}
+              text={t(`traffic.${verdict.Traffic}`)}
             />
           {/if}
           <section class="stack tight" aria-labelledby="checks">

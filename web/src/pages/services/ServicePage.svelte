@@ -3,18 +3,21 @@
   import { pathOf } from '../../api/client';
   import { byStatus, endpoint, summary, worst } from '../../api/health';
   import { live } from '../../api/live.svelte';
-  import type { Instance, Status } from '../../api/types';
+  import type { Instance, Status, Traffic } from '../../api/types';
   import Heading from '../../parts/Heading.svelte';
   import List from '../../parts/List.svelte';
   import Note from '../../parts/Note.svelte';
   import State from '../../parts/State.svelte';
   import { href } from '../../state/address.svelte';
   import { count, t } from '../../texts/text.svelte';
-  import { noTraffic } from './traffic';
 
   let { name }: { name: string } = $props();
 
   const instances = live<Instance[]>(() => `/v1/health/service/${pathOf(name)}`);
+  const traffic = live<Traffic>(() => `/v1/internal/ui/traffic/${pathOf(name)}`);
+  const verdicts = $derived(
+    new Map(traffic.data?.Instances.map((one) => [`${one.Node}\0${one.ID}`, one.Traffic])),
+  );
 
   interface Row {
     one: Instance;
@@ -35,8 +38,8 @@
 
   /** Explains the instance's status in one line. */
   function reason({ one, state }: Row): string {
-    const omitted = noTraffic(one);
-    if (omitted && state === 'passing') return t(`traffic.${omitted}`);
+    const verdict = verdicts.get(`${one.Node.Node}\0${one.Service.ID}`) ?? 'served';
+    if (verdict !== 'served' && state === 'passing') return t(`traffic.${verdict}`);
     if (one.Checks.length === 0) return t('service.unchecked');
     if (state === 'passing') return count(one.Checks.length, 'service.allpass');
     const check = one.Checks.find((check) => check.Status === state);
