@@ -2,6 +2,7 @@
 
 import shutil
 import socket
+import struct
 import subprocess
 import threading
 
@@ -58,6 +59,29 @@ def name_end(message):
     while message[at]:
         at += message[at] + 1
     return at + 1
+
+
+def srv_weights(server: tuple[str, int], name: str, timeout_s: float) -> dict[int, int] | None:
+    """The weight of each port in a name's SRV records, or None if the lookup fails. Unlike dig(),
+    it starts no process."""
+    labels = b"".join(bytes([len(one)]) + one.encode() for one in [*name.split("."), ""])
+    question = struct.pack(">6H", 1, 0, 1, 0, 0, 1) + labels + struct.pack(">2H", 33, 1)
+    edns = struct.pack(">BHHIH", 0, 41, 4096, 0, 0)
+    with socket.socket(type=socket.SOCK_DGRAM) as udp:
+        try:
+            udp.settimeout(timeout_s)
+            udp.connect(server)
+            udp.send(question + edns)
+            message = udp.recv(4096)
+        except OSError:
+            return None
+    _, flags, _, count = struct.unpack_from(">4H", message)
+    weights, at = {}, len(question)
+    for _ in range(count):
+        at += 2 if message[at] >= 0xC0 else len(labels)  # The owner may be compressed.
+        size, _, weight, port = struct.unpack_from(">4H", message, at + 8)
+        weights[port], at = weight, at + 10 + size
+    return weights if flags & 0xF in (0, 3) else None  # NOERROR or NXDOMAIN
 
 
 class OtherServer:
