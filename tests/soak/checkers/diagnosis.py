@@ -31,8 +31,10 @@ PROBLEMS = {
     "kept-out": {"cluster_exists", "foreign_server", "node_refused"},
     "key-quota": {"key_quota_nearly_reached"},
     "key-rotation": {"key_rotation_unfinished"},
+    "leader-route": {"probes_moved"},
     "limit": {"client_limited"},
     "lost-host": {"node_down", "node_without_agent", "server_unreachable"},
+    "mass-failure": {"statuses_held"},
     "quorum": {"no_leader"},
     "quota": {"quota_reached", "quota_nearly_reached"},
     "replicas": {"replicas_disagree"},
@@ -57,7 +59,8 @@ def is_intended(finding: Finding, unclosed_sessions: int) -> bool:
         case "etcd_port_cleartext" | "zookeeper_port_cleartext":
             return True
         case "check_flapping":
-            meant = re.findall(r"'(?:web|(?:flapping|dying|new)-\S+)' check", finding.evidence)
+            meant = re.findall(r"'(?:web|(?:flapping|dying|new)-\S+)' check|conclave run",
+                               finding.evidence)
             return len(meant) == finding.evidence.count(" times)")
         case "job_missed":  # Its workload rests between steps.
             return finding.object == "commands/job"

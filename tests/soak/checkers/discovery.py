@@ -2,17 +2,23 @@
 
 Instances are registered with agents, and with the cluster. Of each kind, one keeps dying and
 returning, and another dies at the start of each step. One more is registered then, and so after
-every backup."""
+every backup. Others are on an external node, in a zone, in panic mode and under `conclave run`."""
 
 import contextlib
 import itertools
 import time
 
 from checkers.checker import Checker
-from clients.instances import AgentInstance, BeatingInstance, Instance
-from clients.lookups import XdsLookup, in_dns, in_health
-
-VIEWS = ("health", "DNS", "xDS")
+from clients.instances import (
+    AgentInstance,
+    BeatingInstance,
+    ExternalInstance,
+    Instance,
+    PanickingInstance,
+    WrappedInstance,
+    ZonedInstance,
+)
+from clients.lookups import VIEWS, XdsLookup, look_up
 
 
 class Discovery(Checker):
@@ -43,6 +49,12 @@ class Discovery(Checker):
         self.dying.append(self.place("dying", Instance))
         self.flapping.append(self.place("flapping", BeatingInstance))
         self.temporary += [self.flapping[-1], self.place("steady", BeatingInstance)]
+        self.wrapped = self.place("flapping-wrapped", WrappedInstance, second)
+        self.temporary.append(self.wrapped)
+        self.flapping += [self.wrapped, self.place("flapping", ExternalInstance),
+                          self.place("flapping", ZonedInstance)]
+        if "previous" not in self.site.traits:
+            self.dying.append(self.place("dying", PanickingInstance))
 
     def start(self):
         self.register()
@@ -55,6 +67,7 @@ class Discovery(Checker):
             if isinstance(instance, BeatingInstance):
                 self.run.step.spawn(self.beat, instance)
         self.run.step.spawn(self.flap)
+        self.run.step.spawn(self.supervise)
         self.await_verdicts()
 
     def hosts(self):
@@ -74,25 +87,30 @@ class Discovery(Checker):
             if not instance.beat() and not self.run.step.replaces:
                 self.report("heartbeat-lost", f"a heartbeat of {instance.name} got 404")
 
+    def supervise(self) -> None:
+        while self.run.step.goes_on(0.5):
+            if not self.wrapped.supervise():
+                self.report("wrapper", "`conclave run` has ended by itself")
+
     def observe(self, position):
         with contextlib.closing(XdsLookup()) as in_xds:
-            lookups = {"health": in_health, "DNS": in_dns, "xDS": in_xds}
             while self.run.step.goes_on(min(self.site.patience, 2)):
                 for host, instance in itertools.product(self.hosts()[position:position + 1],
                                                         list(self.instances.values())):
                     for view in VIEWS:
                         if host.is_healthy():
-                            self.examine(instance, view, lookups[view], host)
+                            self.examine(instance, view, in_xds, host)
 
-    def examine(self, instance, view, lookup, host):
+    def examine(self, instance, view, in_xds, host):
         """A failed HTTP request is left to the availability checker, but the others must answer."""
         began, own_hosts, is_alive = time.monotonic(), instance.hosts(), instance.is_alive()
         wrong_since, confirmed = instance.wrong_since, instance.confirmed
-        is_listed = lookup(host, instance.name)
-        if any(one.impairments for one in own_hosts) or (is_listed is None and view == "health"):
+        due = instance.due_ports(view)
+        ports = look_up(view, host, instance.name, instance.zone, in_xds)
+        if any(one.impairments for one in own_hosts) or (ports is None and view == "health"):
             return
         self.count()
-        if is_listed == is_alive:
+        if ports == due:
             wrong_since.pop((host, view), None)
             confirmed.add((host, view))
             return
@@ -101,7 +119,7 @@ class Discovery(Checker):
         limit = self.recovery_s + instance.notice_s()
         if began - since > limit:
             subject = "live" if is_alive else "dead" if instance.has_host() else "dead-host"
-            answer = {True: "lists it", False: "does not list it", None: "fails"}[is_listed]
+            answer = "fails" if ports is None else f"gives {sorted(ports)}, not {sorted(due)}"
             self.report(subject, f"{instance.name} is {'alive' if is_alive else 'dead'}, but after "
                                  f"{limit} s a {view} lookup at {host.node} still {answer}")
             confirmed.add((host, view))

@@ -1,29 +1,25 @@
-"""The ways to look a service up at a host. Each returns whether the service has a healthy instance,
+"""The ways to look a service up at a host. Each gives the ports of the instances that get traffic,
 or None if there is no answer."""
 
-import contextlib
-import socket
-import struct
-
+import xds_wire
+from dns_tools import srv_weights
+from testbed.host import Host
 from xds_client import AdsClient
 from xds_wire import ENDPOINTS
 
+CLIENT_ZONE = "near"
+VIEWS = ("health", "DNS", "xDS")
 
-def in_health(host, name):
+
+def in_health(host: Host, name: str) -> set[int] | None:
     reply = host.ask("GET", f"/v1/health/service/{name}?passing", timeout=1)
-    return bool(reply.json()) if reply.status == 200 else None
+    return {one["Service"]["Port"] for one in reply.json()} if reply.status == 200 else None
 
 
-def in_dns(host, name):
-    labels = b"".join(bytes([len(one)]) + one.encode() for one in (name, "service", "consul", ""))
-    with socket.socket(type=socket.SOCK_DGRAM) as udp, contextlib.suppress(OSError):
-        udp.settimeout(host.cluster.patience)
-        udp.connect((host.ip, 8600))
-        udp.send(struct.pack(">6H", 1, 0, 1, 0, 0, 0) + labels + struct.pack(">2H", 1, 1))
-        _, flags, _, answers = struct.unpack_from(">4H", udp.recv(512))
-        if flags & 0xF in (0, 3):  # NOERROR or NXDOMAIN
-            return answers > 0
-    return None
+def in_dns(host: Host, name: str, zone: str = "") -> set[int] | None:
+    found = srv_weights((host.ip, 8600), f"{name}.service{zone and f'.{zone}.zone'}.consul",
+                        host.cluster.patience)
+    return None if found is None else set(found)
 
 
 class XdsLookup:
@@ -37,14 +33,21 @@ class XdsLookup:
         target = (f"{host.ip}:8502", host.cluster.token)
         if self.opened_for != target or self.client.status is not None:
             self.close()
-            self.client, self.opened_for = AdsClient(*target), target
+            self.client = AdsClient(*target, xds_wire.node(zone=CLIENT_ZONE))
+            self.opened_for = target
             self.client.subscribe(ENDPOINTS, self.names | {name})
         elif name not in self.names:
             self.client.subscribe(ENDPOINTS, self.names | {name})
         self.names.add(name)
         endpoints = self.client.endpoints(name)
-        return None if endpoints is None else bool(endpoints)
+        return None if endpoints is None else {one.port for one in endpoints if not one.priority}
 
     def close(self):
         if self.client:
             self.client.close()
+
+
+def look_up(view: str, host: Host, name: str, zone: str, in_xds: XdsLookup) -> set[int] | None:
+    if view == "DNS":
+        return in_dns(host, name, zone)
+    return in_xds(host, name) if view == "xDS" else in_health(host, name)

@@ -18,6 +18,7 @@ import events.processes
 import events.quotas
 import events.restores
 import events.security
+import events.services
 import events.settings
 import events.upgrades
 

@@ -236,10 +236,10 @@ def late_copy_of_a_write(run, rnd):
     used, witness, *_ = sorted(run.cluster.servers, key=lambda one: one.rpc_address != address)
     with impaired(used):
         used.signal(signal.SIGSTOP)
-        for action, is_listed in (("register", True), (f"deregister/{name}", False)):
+        for action, ports in (("register", {0}), (f"deregister/{name}", set())):
             run.cluster.wait(lambda: agent.ask("PUT", f"/v1/agent/service/{action}", {"Name": name},
                                                timeout=15).status in (200, 404), f"no {action}")
-            run.cluster.wait(lambda: in_health(witness, name) is is_listed,
+            run.cluster.wait(lambda: in_health(witness, name) == ports,
                              f"the catalog does not follow {action}", "discovery")
         used.signal(signal.SIGCONT)
     for _ in for_seconds(BRIEF_S):

@@ -18,6 +18,7 @@ from clients.keyspaces import KEYSPACES, insist
 from clients.lock_kinds import LOCK_KINDS, Claim, SessionLock
 from events.event import EVERYTHING, event, for_seconds, impaired, killed, roles
 from events.neighbours import holders_die
+from events.services import running_fleet
 from histories.trees import EtcdTree
 from testbed.datacenter import Datacenter
 from testbed.host import CLIENT_IP
@@ -132,8 +133,8 @@ def second_attempt(run, rnd):
     command.join()
 
 
-@mutant("single", readiness=" ".join(f"{keyspace}-{state}" for keyspace in KEYSPACES
-                                     for state in ("empty", "stalled")))
+@mutant("single", readiness="xds-stalled " + " ".join(
+    f"{keyspace}-{state}" for keyspace in KEYSPACES for state in ("empty", "stalled")))
 def ready_without_the_state(run, rnd):
     """A new server passes its probes with an empty state, and then with one that stands still."""
     stranger = Datacenter(run.site, "dc1", 1, prefix="stranger-").start()
@@ -143,7 +144,7 @@ def ready_without_the_state(run, rnd):
         for kind in KEYSPACES.values():
             with kind() as client:
                 insist(stranger, client.put, KEY, 1)
-        await_reports(run, "readiness", 2 * len(KEYSPACES))
+        await_reports(run, "readiness", 2 * len(KEYSPACES) + 1)
         run.cluster.servers.pop()
     stranger.destroy()
 
@@ -155,6 +156,18 @@ def wrong_instances(run, rnd):
         run.discovery.instances[name].deregister()
     with socket.create_server((CLIENT_IP, run.discovery.dying[0].port), backlog=4096):
         await_reports(run, "discovery", 3)
+
+
+@mutant("single", discovery="unreached wrapper")
+def instances_blink(run: "Run", rnd: Random) -> None:
+    """One of many instances is missing for a moment, and `conclave run` crashes."""
+    with running_fleet(run) as fleet:
+        fleet.instances[0].deregister()
+        await_reports(run, "discovery", 1)
+        fleet.instances[0].register()
+    run.discovery.wrapped.wrapper.kill()
+    await_reports(run, "discovery", 2)
+    run.discovery.wrapped.started_for = None
 
 
 @mutant("single,secured", access="token consul-port etcd-port zookeeper-port")

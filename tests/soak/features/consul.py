@@ -75,7 +75,7 @@ class Services(Workload):
         """Looks the service up over HTTP and DNS; returns None while they disagree."""
         listed = bool(self.client.must("GET", "/v1/health/service/web?passing").json())
         resolved = in_dns(self.site.agent, "web")
-        return listed if listed == resolved else None
+        return listed if resolved is not None and listed == bool(resolved) else None
 
     def step(self):
         # Register again, as a restarted program would, on a new host or with a new token.

@@ -35,7 +35,8 @@ class Datacenter:
             config.update(
                 server=True, bootstrap_expect=self.size, retry_join=addresses,
                 ports={"etcd": 2379, "zookeeper": 2181}, storage={"quota_bytes": QUOTA_BYTES},
-                zookeeper={"max_session_timeout": "10m"}, agentless={"services": True},
+                zookeeper={"max_session_timeout": "10m"},
+                agentless={"services": True, "external_checks": True},
                 performance={"raft_multiplier": min(10, 1 + self.patience),
                              "front_threads": threads},
                 autopilot={"server_stabilization_time": "1s",
