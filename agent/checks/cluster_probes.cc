@@ -2,12 +2,22 @@
 
 #include <utility>
 
+#include "agent/checks/probes.h"
 #include "agent/rules/status.h"
 
 namespace conclave::agent {
+namespace {
+
+Task<CheckResult> probe_with_doubt(Probe probe, ClusterProbes::Doubt doubt) {
+  CheckResult result = co_await probe();
+  if (result.contact != Contact::silence) co_return result;
+  co_return co_await doubt(std::move(result));
+}
+
+}  // namespace
 
 void ClusterProbes::start(const std::string& key, api::CheckDefinition check,
-                          std::optional<CheckStatus> inherited, Publish publish) {
+                          std::optional<CheckStatus> inherited, Doubt doubt, Publish publish) {
   stop(key);
   const CheckStatus status = parse_status(check.status).value_or(CheckStatus::critical);
   const auto times =
@@ -15,11 +25,19 @@ void ClusterProbes::start(const std::string& key, api::CheckDefinition check,
   const Thresholds thresholds = thresholds_of(check);
   Probe probe = checks_.network_probe(std::make_shared<api::CheckDefinition>(std::move(check)));
   if (probe == nullptr) return;
+  probe = std::bind_front(probe_with_doubt, std::move(probe), std::move(doubt));
   const auto runner = std::make_shared<PeriodicRunner>(loop_, times, thresholds, std::move(probe),
                                                        std::move(publish));
   if (inherited) runner->assume(*inherited);
   runners_.emplace(key, runner);
   runner->start();
+}
+
+Task<CheckResult> ClusterProbes::run_once(api::CheckDefinition check) {
+  const Probe probe =
+      checks_.network_probe(std::make_shared<api::CheckDefinition>(std::move(check)));
+  if (probe == nullptr) co_return critical("the cluster runs no check of this type");
+  co_return co_await probe();
 }
 
 void ClusterProbes::stop(const std::string& key) {

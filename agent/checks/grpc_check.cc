@@ -38,8 +38,10 @@ constexpr std::uint64_t tag_service = 1 << 3 | wire_bytes;  ///< HealthCheckRequ
 constexpr std::uint64_t tag_status = 1 << 3 | wire_varint;  ///< HealthCheckResponse.status
 constexpr std::uint64_t status_serving = 1;
 
-std::unexpected<Error> rpc_error(std::string_view code, std::string_view description) {
-  return fail(ErrorCode::failed, fmt::format("rpc error: code = {} desc = {}", code, description));
+std::unexpected<Error> rpc_error(std::string_view code, std::string_view description,
+                                 Reason reason = Reason::none) {
+  return fail(ErrorCode::failed, reason,
+              fmt::format("rpc error: code = {} desc = {}", code, description));
 }
 
 std::string_view code_of_http(int status) {
@@ -170,8 +172,10 @@ Task<Result<void>> ask_health(Loop& loop, api::CheckDefinition check,
   const std::string address = check.grpc.substr(0, slash);
   const std::string service = slash == check.grpc.size() ? "" : check.grpc.substr(slash + 1);
   const auto broken = [](std::string_view what, const Error& error) {
-    return rpc_error(unavailable, fmt::format("connection error: desc = \"transport: {}: {}\"",
-                                              what, error.message));
+    return rpc_error(
+        unavailable,
+        fmt::format("connection error: desc = \"transport: {}: {}\"", what, error.message),
+        error.reason);
   };
   const std::optional<HostPort> target = split_target(address);
   if (!target) {
@@ -182,7 +186,9 @@ Task<Result<void>> ask_health(Loop& loop, api::CheckDefinition check,
   const Nanos timeout = timeout_of(check, network_timeout);
   const auto connection =
       Connection::create(loop, system_clock().boot_now() + timeout, Reach::no_metadata);
-  const auto late = [] { return rpc_error("DeadlineExceeded", "context deadline exceeded"); };
+  const auto late = [] {
+    return rpc_error("DeadlineExceeded", "context deadline exceeded", Reason::peer_unreachable);
+  };
   Result<void> ready = co_await connection->dial_tcp(target->host, target->port);
   if (connection->timed_out()) co_return late();
   if (!ready) co_return broken("Error while dialing", ready.error());
@@ -214,7 +220,7 @@ Task<CheckResult> probe_grpc(Loop& loop, api::CheckDefinition check, std::uint64
   }
   std::string output = healthy.error().message;
   if (output.size() > output_max) output.resize(output_max);
-  co_return CheckResult{CheckStatus::critical, std::move(output)};
+  co_return critical(std::move(output), is_silence(healthy.error()));
 }
 
 }  // namespace conclave::agent

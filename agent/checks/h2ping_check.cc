@@ -38,19 +38,23 @@ Task<CheckResult> probe_h2ping(Loop& loop, api::CheckDefinition check,
       Connection::create(loop, system_clock().boot_now() + timeout, Reach::no_metadata);
   Result<void> done = co_await connection->dial_tcp(target->host, target->port);
   if (!done) {
-    co_return critical(fmt::format("Failed to dial to {}: {}", check.h2ping, done.error().message));
+    co_return critical(fmt::format("Failed to dial to {}: {}", check.h2ping, done.error().message),
+                       is_silence(done.error()));
   }
   if (h2ping_uses_tls(check)) {
     const std::string& name = check.tls_server_name.empty() ? target->host : check.tls_server_name;
     done = co_await connection->start_tls(std::move(tls), name);
     if (!done) {
       co_return critical(
-          fmt::format("Failed to dial to {}: {}", check.h2ping, why(*connection, done.error())));
+          fmt::format("Failed to dial to {}: {}", check.h2ping, why(*connection, done.error())),
+          connection->timed_out());
     }
   }
   api::Http2Client client(connection);
   done = co_await client.ping();
-  if (!done) co_return critical("HTTP2 ping failed: " + why(*connection, done.error()));
+  if (!done)
+    co_return critical("HTTP2 ping failed: " + why(*connection, done.error()),
+                       connection->timed_out());
   connection->close();
   co_return CheckResult{CheckStatus::passing, "HTTP2 ping was successful"};
 }

@@ -55,7 +55,7 @@ Task<CheckResult> probe_http(Loop& loop, std::shared_ptr<const api::CheckDefinit
   request.tls_server_name = check->tls_server_name;
   const std::string method = request.method;
   Result<api::ClientResponse> response = co_await api::http_call(loop, std::move(request));
-  if (!response) co_return CheckResult{CheckStatus::critical, response.error().message};
+  if (!response) co_return critical(response.error().message, is_silence(response.error()));
   std::string body = std::move(response->body);
   if (body.size() > output_max) body.erase(0, body.size() - output_max);
   std::string status = std::to_string(response->status);

@@ -18,6 +18,7 @@
 #include "agent/rules/sync_image.h"
 #include "api/model/agent_check.h"
 #include "base/core/duration.h"
+#include "base/core/result.h"
 #include "base/net/tls/tls_context.h"
 #include "base/run/loop.h"
 
@@ -30,9 +31,10 @@ inline Nanos timeout_of(const api::CheckDefinition& check, Nanos otherwise) {
   return check.timeout > Nanos::zero() ? check.timeout : otherwise;
 }
 
-inline CheckResult critical(std::string output) {
-  return {CheckStatus::critical, std::move(output)};
+inline CheckResult critical(std::string output, bool is_silent = false) {
+  return {CheckStatus::critical, std::move(output), is_silent ? Contact::silence : Contact::direct};
 }
+inline bool is_silence(const Error& error) { return error.reason == Reason::peer_unreachable; }
 
 /// Passing for 2xx, warning for 429. Keeps the last `output_max` bytes of the response's body.
 /// `tls` is shared by all checks of a kind; the certificate must be valid for the check's

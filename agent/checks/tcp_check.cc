@@ -23,9 +23,9 @@ Task<CheckResult> probe_tcp(Loop& loop, std::shared_ptr<const api::CheckDefiniti
     const std::string& name =
         check->tls_server_name.empty() ? target->host : check->tls_server_name;
     done = co_await connection->start_tls(std::move(tls), name);
-    if (connection->timed_out()) co_return critical("context deadline exceeded");
+    if (connection->timed_out()) co_return critical("context deadline exceeded", true);
   }
-  if (!done) co_return critical(done.error().message);
+  if (!done) co_return critical(done.error().message, is_silence(done.error()));
   connection->close();
   const std::string kind = check->tcp_use_tls ? "TCP+TLS" : "TCP";
   co_return CheckResult{CheckStatus::passing, kind + " connect " + check->tcp + ": Success"};

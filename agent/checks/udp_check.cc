@@ -56,14 +56,15 @@ Task<CheckResult> probe(Loop* loop, api::CheckDefinition check) {
   const std::optional<Addresses> found = co_await look_up(*loop, target->host, exchange->deadline);
   if (!found || found->empty()) {
     co_return critical(fmt::format("dial udp: lookup {}: {}", target->host,
-                                   found ? "no such host" : "i/o timeout"));
+                                   found ? "no such host" : "i/o timeout"),
+                       true);
   }
   boost::system::error_code error;
   exchange->socket.connect(Udp::endpoint(found->front(), target->port), error);
   if (!error) exchange->socket.send(asio::const_buffer(), 0, error);
   if (error) {
     co_return critical(
-        fmt::format("dial udp {}: connect: {}", check.udp, system_error(error.value())));
+        fmt::format("dial udp {}: connect: {}", check.udp, system_error(error.value())), true);
   }
   exchange->arm();
   std::array<char, 1> answer{};
@@ -72,7 +73,8 @@ Task<CheckResult> probe(Loop* loop, api::CheckDefinition check) {
   exchange->timer.cancel();
   if (failure && !exchange->timed_out) {
     co_return critical(
-        fmt::format("read udp {}: read: {}", check.udp, system_error(failure.value())));
+        fmt::format("read udp {}: read: {}", check.udp, system_error(failure.value())),
+        failure != asio::error::connection_refused);
   }
   co_return CheckResult{CheckStatus::passing, "UDP connect " + check.udp + ": Success"};
 }

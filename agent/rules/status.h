@@ -14,10 +14,18 @@ namespace conclave::agent {
 /// From best to worst.
 enum class CheckStatus { passing, warning, critical };
 
+/// How a result came about. The cluster's leader doubts only silence.
+enum class Contact {
+  direct,        ///< The target has answered, if only by refusing the connection.
+  silence,       ///< A timeout, no route or a failed lookup: the fault may be the checker's.
+  other_server,  ///< Another server has repeated the probe.
+};
+
 /// The result of running a check once.
 struct CheckResult {
   CheckStatus status = CheckStatus::critical;
   std::string output;
+  Contact contact = Contact::direct;
 
   friend bool operator==(const CheckResult&, const CheckResult&) = default;
 };

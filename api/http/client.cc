@@ -89,7 +89,7 @@ Result<std::string> render(const ClientRequest& request, const Url& url,
 using ConnectionPtr = std::shared_ptr<Connection>;
 
 std::unexpected<Error> out_of_time(bool head_done) {
-  return fail(ErrorCode::io,
+  return fail(ErrorCode::io, head_done ? Reason::none : Reason::peer_unreachable,
               head_done ? "context deadline exceeded (Client.Timeout or context cancellation while "
                           "reading body)"
                         : "context deadline exceeded (Client.Timeout exceeded while awaiting "

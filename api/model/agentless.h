@@ -55,6 +55,8 @@ struct UnrunnableChecks {
 struct AgentlessReport {
   bool is_name_taken = false;
   std::uint64_t held_deregistrations = 0;
+  std::uint64_t held_statuses = 0;
+  std::uint64_t moved_probes = 0;
   std::vector<UnrunnableChecks> unrunnable = {};
 };
 

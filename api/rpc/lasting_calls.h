@@ -20,6 +20,8 @@ inline constexpr RpcMethod renew_node{10};
 inline constexpr RpcMethod pass_leases{11};
 /// The member table.
 inline constexpr RpcMethod list_members{12};
+/// The leader has another server run a probe; daemon/agentless/second_opinions.h.
+inline constexpr RpcMethod repeat_probe{36};
 
 /// Tells the handler of a call that nobody waits for the answer any more: the caller gave up, or
 /// its connection ended. On the loop that serves the port.

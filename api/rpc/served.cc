@@ -45,7 +45,7 @@ bool is_for_servers(RpcMethod method) {
     case RpcMethod::enrol:
       return true;
     default:
-      return method == pass_leases || method == exchange_seal;
+      return method == pass_leases || method == exchange_seal || method == repeat_probe;
   }
 }
 

@@ -104,10 +104,12 @@ Task<Result<void>> Connection::look_up(std::string host, std::uint16_t port) {
   const std::optional<Addresses> addresses = co_await conclave::look_up(loop_, host, deadline_);
   if (!addresses) {
     timed_out_ = true;
-    co_return fail(ErrorCode::io, fmt::format("dial tcp: lookup {}: i/o timeout", host));
+    co_return fail(ErrorCode::io, Reason::peer_unreachable,
+                   fmt::format("dial tcp: lookup {}: i/o timeout", host));
   }
   if (addresses->empty()) {
-    co_return fail(ErrorCode::io, fmt::format("dial tcp: lookup {}: no such host", host));
+    co_return fail(ErrorCode::io, Reason::peer_unreachable,
+                   fmt::format("dial tcp: lookup {}: no such host", host));
   }
   for (const auto& address : *addresses) endpoints_.emplace_back(Tcp::endpoint(address, port));
   co_return Result<void>();
@@ -144,11 +146,14 @@ Task<Result<void>> Connection::connect() {
       &loop_, interleave_families(std::exchange(endpoints_, {})), deadline_, &timer_);
   dialled_ = outcome.endpoint;
   timed_out_ = outcome.timed_out;
-  if (timed_out_) co_return fail(ErrorCode::io, fmt::format("dial {}: i/o timeout", where()));
+  if (timed_out_)
+    co_return fail(ErrorCode::io, Reason::peer_unreachable,
+                   fmt::format("dial {}: i/o timeout", where()));
   if (outcome.error != 0) {
-    co_return fail(ErrorCode::io,
-                   outcome.error == ECONNREFUSED ? Reason::connection_refused : Reason::none,
-                   fmt::format("dial {}: connect: {}", where(), system_error(outcome.error)));
+    co_return fail(
+        ErrorCode::io,
+        outcome.error == ECONNREFUSED ? Reason::connection_refused : Reason::peer_unreachable,
+        fmt::format("dial {}: connect: {}", where(), system_error(outcome.error)));
   }
   unwatched_ = std::move(outcome.socket);
   if (outcome.has_waited) attach();
@@ -164,7 +169,7 @@ Task<Result<void>> Connection::start_tls(std::shared_ptr<TlsContext> context, st
   tls_ = std::move(*stream);
   arm(std::min(deadline_, system_clock().boot_now() + tls_handshake_limit));
   Result<void> done = co_await tls_->handshake();
-  if (timed_out_) co_return fail(ErrorCode::io, "TLS handshake timeout");
+  if (timed_out_) co_return fail(ErrorCode::io, Reason::peer_unreachable, "TLS handshake timeout");
   arm(deadline_);
   co_return done;
 }

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "api/model/record.h"
+#include "api/rpc/lasting_calls.h"
 #include "base/core/printable.h"
 #include "base/core/reason_text.h"
 #include "base/core/text.h"
@@ -38,6 +40,23 @@ bool needs_definition(const api::HealthCheck& row) {
   return !row.interval.empty() && !row.type.empty();
 }
 
+Result<api::CheckDefinition> definition_to_run(const ReadRows& rows, const api::HealthCheck& row,
+                                               bool is_own) {
+  auto own = is_own ? find_check_definition(rows, row.check_id) : std::nullopt;
+  return own ? std::move(*own) : external_definition(row);
+}
+
+/// Fails if this server's state differs from the leader's, or its settings forbid the probe.
+Result<api::CheckDefinition> definition_to_repeat(const ReadRows& rows, const ProbeCall& call,
+                                                  const LeaderOptions& options) {
+  const auto row = find_check(rows, call.node, call.check_id);
+  const bool is_own = is_named_agentless(call.node) && has_agentless_node(rows);
+  if (!row || !(is_own || options.external_checks) ||
+      definition_version(rows, *row) != call.version)
+    return fail(ErrorCode::not_found, "this server does not run that check");
+  return definition_to_run(rows, *row, is_own);
+}
+
 }  // namespace
 
 CheckLeader::CheckLeader(const ReplicaJobParts& parts, const LeaderOptions& options)
@@ -50,6 +69,12 @@ CheckLeader::CheckLeader(const ReplicaJobParts& parts, const LeaderOptions& opti
       held_gauge_(parts.jobs.metrics().gauge(
           "conclave.agentless.deregistrations_held",
           "Overdue checks whose instances the mass-failure guard keeps")),
+      statuses_gauge_(
+          parts.jobs.metrics().gauge("conclave.agentless.statuses_held",
+                                     "Silent checks whose status the mass-failure guard keeps")),
+      moved_gauge_(parts.jobs.metrics().gauge(
+          "conclave.agentless.probes_moved",
+          "Checks whose target answers another server, but not this leader")),
       unrunnable_gauge_(parts.jobs.metrics().gauge(
           "conclave.agentless.checks_not_run", "Checks whose definition is missing or invalid")),
       heartbeats_(parts.jobs.metrics().counter("conclave.agentless.heartbeats",
@@ -69,6 +94,9 @@ CheckLeader::CheckLeader(const ReplicaJobParts& parts, const LeaderOptions& opti
                            .run = [this](JobRun run) { return write_due(run); }})) {
   parts.replica.on_changes([this](const std::shared_ptr<const ChangeSet>& changes) {
     if (job_.status().is_active) follow(*changes);
+  });
+  parts.handlers->add(api::repeat_probe, [this](const api::RpcPeer&, std::string body) {
+    return repeat_probe(std::move(body));
   });
 }
 
@@ -91,7 +119,10 @@ void CheckLeader::begin() {
 }
 
 void CheckLeader::end() {
-  for (const std::string& key : std::exchange(probed_, {})) port_.stop(key);
+  for (const std::string& key : std::exchange(probed_, {})) {
+    port_.stop(key);
+    opinions_.forget(key);
+  }
   ledger_ = CheckLedger(Rng(random_u64()));
   scans_.clear();
   unrunnable_.clear();
@@ -162,8 +193,7 @@ void CheckLeader::adopt(const ReadRows& rows, const api::HealthCheck& row, bool 
     }
     return drop(row.node, row.check_id);
   }
-  auto own = is_own ? find_check_definition(rows, row.check_id) : std::nullopt;
-  Result<api::CheckDefinition> check = own ? std::move(*own) : external_definition(row);
+  Result<api::CheckDefinition> check = definition_to_run(rows, row, is_own);
   if (!check) return drop(row.node, row.check_id, std::move(check.error().message));
 
   const std::string key = check_key(row.node, row.check_id);
@@ -192,6 +222,7 @@ void CheckLeader::adopt(const ReadRows& rows, const api::HealthCheck& row, bool 
 void CheckLeader::drop(const std::string& node, const std::string& id, std::string why_unrunnable) {
   const std::string key = check_key(node, id);
   ledger_.forget(key);
+  opinions_.forget(key);
   if (probed_.erase(key) > 0) port_.stop(key);
   if (why_unrunnable.empty() && unrunnable_.empty()) return;
   const auto of_node = unrunnable_.try_emplace(to_lower_ascii(node)).first;
@@ -227,7 +258,27 @@ void CheckLeader::take_result(const std::string& key, std::uint64_t version,
   const TrackedCheck* check = ledger_.find(key);
   if (check == nullptr || check->version != version) return;
   results_.add();
+  if (result.contact == agent::Contact::direct) opinions_.forget(key);
   observe(key, std::move(result));
+}
+
+Task<agent::CheckResult> CheckLeader::doubt(std::string key, std::uint64_t version, Nanos timeout,
+                                            agent::CheckResult silence) {
+  const TrackedCheck* check = ledger_.find(key);
+  if (check == nullptr || check->version != version) co_return silence;
+  ProbeCall call{check->node, check->id, version};
+  const auto opinion = co_await opinions_.ask(key, std::move(call), port_.other_voters(), timeout);
+  if (!probed_.contains(key)) opinions_.forget(key);
+  co_return opinion.value_or(std::move(silence));
+}
+
+Task<Result<std::string>> CheckLeader::repeat_probe(std::string body) {
+  CONCLAVE_CO_TRY_ASSIGN(const auto call, api::decode_record<ProbeCall>(body));
+  auto check = definition_to_repeat(parts_.reader.open().rows(), call, options_);
+  if (!check) co_return std::unexpected(check.error());
+  agent::CheckResult result = co_await port_.run_once(std::move(*check));
+  co_return api::encode_record(
+      ProbeAnswer{std::string(agent::status_text(result.status)), std::move(result.output)});
 }
 
 Beat CheckLeader::beat(const std::string& key, Heartbeat& heartbeat) {
@@ -271,9 +322,14 @@ Task<Result<HeartbeatAnswers>> CheckLeader::take_heartbeats(HeartbeatCall call) 
 void CheckLeader::show_gauges() {
   checks_gauge_.set(static_cast<double>(ledger_.size()));
   held_gauge_.set(static_cast<double>(ledger_.held()));
+  const std::size_t statuses = ledger_.held_statuses(ttl_time());
+  statuses_gauge_.set(static_cast<double>(statuses));
+  moved_gauge_.set(static_cast<double>(opinions_.moved()));
   unrunnable_gauge_.set(static_cast<double>(unrunnable_count_));
   if (!std::exchange(was_holding_, ledger_.held() > 0) && was_holding_)
     log_warn("agentless", "many checks have failed together, so no instance is deregistered yet");
+  if (!std::exchange(was_holding_statuses_, statuses > 0) && was_holding_statuses_)
+    log_warn("agentless", "many checks have fallen silent together, so they keep their status");
 }
 
 Task<JobResult> CheckLeader::write_due(JobRun run) {
@@ -315,7 +371,9 @@ Task<JobResult> CheckLeader::write_due(JobRun run) {
 api::AgentlessReport CheckLeader::report() const {
   api::AgentlessReport report{
       .is_name_taken = options_.services && is_agentless_name_taken(parts_.reader.open().rows()),
-      .held_deregistrations = ledger_.held()};
+      .held_deregistrations = ledger_.held(),
+      .held_statuses = ledger_.held_statuses(ttl_time()),
+      .moved_probes = opinions_.moved()};
   for (const auto& [node, checks] : unrunnable_) {
     if (report.unrunnable.size() == reported_nodes_max) break;
     report.unrunnable.push_back(

@@ -14,6 +14,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "agent/rules/output.h"
 #include "agent/rules/status.h"
@@ -23,6 +24,7 @@
 #include "base/run/metrics.h"
 #include "daemon/agentless/ledger.h"
 #include "daemon/agentless/messages.h"
+#include "daemon/agentless/second_opinions.h"
 #include "daemon/expiry/replica_jobs.h"
 
 namespace conclave::daemon::agentless {
@@ -35,6 +37,9 @@ struct ProbePort {
                      std::optional<agent::CheckStatus> inherited)>
       start;
   std::function<void(const std::string& key)> stop;
+  std::function<Task<agent::CheckResult>(api::CheckDefinition check)> run_once;
+  /// The RPC addresses of the voters besides this server.
+  std::function<std::vector<std::string>()> other_voters;
 };
 
 struct LeaderOptions {
@@ -55,6 +60,9 @@ class CheckLeader {
   void reconfigure(const LeaderOptions& options);
 
   void take_result(const std::string& key, std::uint64_t version, agent::CheckResult result);
+  /// Returns what other servers find for a probe that has met `silence`, or else that result.
+  Task<agent::CheckResult> doubt(std::string key, std::uint64_t version, Nanos timeout,
+                                 agent::CheckResult silence);
   /// Returns when the catalog shows the new statuses, or after two seconds. Fails with
   /// ErrorCode::no_leader unless this server leads.
   Task<Result<HeartbeatAnswers>> take_heartbeats(HeartbeatCall call);
@@ -73,6 +81,7 @@ class CheckLeader {
   void warn_of_probe(const ReadRows& rows, const std::string& name);
   void observe(const std::string& key, agent::CheckResult result);
   Beat beat(const std::string& key, Heartbeat& heartbeat);
+  Task<Result<std::string>> repeat_probe(std::string body);
   void wake_if_due();
   void show_gauges();
   Task<JobResult> write_due(JobRun run);
@@ -81,6 +90,7 @@ class CheckLeader {
   LeaderOptions options_;
   ProbePort port_;
   CheckLedger ledger_;
+  SecondOpinions opinions_{parts_};
   std::set<std::string> probed_;
   /// The prefixes of the rows of checks that are still to be read, and the next key of each.
   std::map<std::string, std::string> scans_;
@@ -90,9 +100,12 @@ class CheckLeader {
   std::set<std::string> warned_nodes_;
   bool is_write_failing_ = false;
   bool was_holding_ = false;
+  bool was_holding_statuses_ = false;
   Condition written_;
   Gauge& checks_gauge_;
   Gauge& held_gauge_;
+  Gauge& statuses_gauge_;
+  Gauge& moved_gauge_;
   Gauge& unrunnable_gauge_;
   Counter& heartbeats_;
   Counter& results_;

@@ -16,6 +16,10 @@ using agent::CheckStatus;
 constexpr std::size_t timers_per_call_max = 1024;
 /// How often the guard is asked again about an instance that it keeps.
 constexpr Nanos held_recheck = std::chrono::seconds(5);
+/// How often the guard is asked again about a status that it keeps.
+constexpr Nanos silence_recheck = std::chrono::seconds(1);
+/// The longest that a silent check waits for others to fall silent too.
+constexpr Nanos silence_period_max = std::chrono::seconds(30);
 
 }  // namespace
 
@@ -26,8 +30,8 @@ bool CheckLedger::track(const std::string& key, TrackedCheck check, Nanos now) {
   Entry& entry = entries_[key];
   entry.check = std::move(check);
   if (is_new) {
-    guard_of(entry).count(entry.can_deregister(), false, 1);
-    if (entry.check.ttl > Nanos::zero()) ttls_.start(key, entry.check.ttl, now);
+    count_failure(entry, 1);
+    note_contact(key, entry, now);
   }
   review(key, entry, now);
   return is_new;
@@ -37,9 +41,11 @@ void CheckLedger::forget(const std::string& key) {
   const auto found = entries_.find(key);
   if (found == entries_.end()) return;
   Entry& entry = found->second;
-  guard_of(entry).count(entry.can_deregister(), entry.is_failing, -1);
+  count_failure(entry, -1);
+  set_share(entry, {});
   set_held(entry, false);
-  for (SessionTimers* timers : {&ttls_, &outputs_, &deregistrations_}) timers->end(key);
+  for (SessionTimers* timers : {&ttls_, &half_ttls_, &silences_, &outputs_, &deregistrations_})
+    timers->end(key);
   entries_.erase(found);
 }
 
@@ -52,7 +58,56 @@ void CheckLedger::observe(const std::string& key, agent::CheckResult result, Nan
   const auto found = entries_.find(key);
   if (found == entries_.end()) return;
   Entry& entry = found->second;
-  if (entry.check.ttl > Nanos::zero()) ttls_.start(key, entry.check.ttl, now);
+  if (std::exchange(result.contact, agent::Contact::direct) == agent::Contact::silence)
+    return doubt(key, entry, std::move(result), now);
+  note_contact(key, entry, now);
+  accept(key, entry, std::move(result), now);
+}
+
+void CheckLedger::note_contact(const std::string& key, Entry& entry, Nanos now) {
+  if (std::exchange(entry.silence, std::nullopt)) silences_.end(key);
+  entry.silent_since.reset();
+  entry.is_late = false;
+  if (entry.check.ttl == Nanos::zero()) return;
+  ttls_.start(key, entry.check.ttl, now);
+  half_ttls_.start(key, entry.check.ttl / 2, now);
+}
+
+void CheckLedger::doubt(const std::string& key, Entry& entry, agent::CheckResult silence,
+                        Nanos now) {
+  entry.silence = std::move(silence);
+  if (!entry.silent_since) entry.silent_since = now;
+  review(key, entry, now);
+  judge_silence(key, entry, now);
+}
+
+void CheckLedger::judge_silence(const std::string& key, Entry& entry, Nanos now) {
+  Guards& guards = guards_of(entry);
+  guards.statuses.look(guards.healthy, now);
+  // The extra time is for probes that start late.
+  const Nanos period =
+      std::min(std::max(entry.check.interval, entry.check.ttl), silence_period_max) +
+      silence_recheck;
+  if (entry.is_healthy() && guards.statuses.holds(entry.silent_since.value_or(now), period, now))
+    return silences_.start(key, silence_recheck, now);
+  silences_.end(key);
+  auto result = std::exchange(entry.silence, std::nullopt);
+  if (!result) return;
+  if (entry.check.ttl == Nanos::zero()) return accept(key, entry, std::move(*result), now);
+  entry.latest = std::move(result);  // An expiry explains nothing, so its output is not urgent.
+  review(key, entry, now);
+}
+
+std::size_t CheckLedger::held_statuses(Nanos now) const {
+  std::int64_t held = 0;
+  for (const Guards* guards : {&probe_guards_, &heartbeat_guards_}) {
+    if (guards->statuses.has_tripped(silence_period_max, now)) held += guards->healthy.failing;
+  }
+  return static_cast<std::size_t>(held);
+}
+
+void CheckLedger::accept(const std::string& key, Entry& entry, agent::CheckResult result,
+                         Nanos now) {
   if (agent::explains_failure(result.status, result.output)) {
     // The catalog has no output yet if the first write has failed.
     const bool is_first = !std::exchange(entry.is_explained, true);
@@ -66,7 +121,7 @@ void CheckLedger::restart_ttl(const std::string& key, Nanos now) {
   const auto found = entries_.find(key);
   if (found == entries_.end() || found->second.check.ttl == Nanos::zero()) return;
   Entry& entry = found->second;
-  ttls_.start(key, entry.check.ttl, now);
+  note_contact(key, entry, now);
   entry.latest.reset();
   set_failing(key, entry, false, now);
   review(key, entry, now);
@@ -77,8 +132,31 @@ bool CheckLedger::is_settled(const std::string& key) const {
   return found == entries_.end() || (!found->second.is_sent && !found->second.has_new_status());
 }
 
-FailureGuard& CheckLedger::guard_of(const Entry& entry) {
-  return entry.check.ttl > Nanos::zero() ? heartbeat_guard_ : probe_guard_;
+CheckLedger::Guards& CheckLedger::guards_of(const Entry& entry) {
+  return entry.check.ttl > Nanos::zero() ? heartbeat_guards_ : probe_guards_;
+}
+
+void CheckLedger::Guards::look(Nanos now) {
+  statuses.look(healthy, now);
+  many.look(deregistering, now);
+  if (checks.failing == checks.watched) all.look(checks, now);
+}
+
+void CheckLedger::count_failure(const Entry& entry, std::int64_t change) {
+  const auto add = [&](FailureGuard::Tally& tally) {
+    tally.watched += change;
+    if (entry.is_failing) tally.failing += change;
+  };
+  add(guards_of(entry).checks);
+  if (entry.can_deregister()) add(guards_of(entry).deregistering);
+}
+
+void CheckLedger::set_share(Entry& entry, Share share) {
+  FailureGuard::Tally& healthy = guards_of(entry).healthy;
+  healthy.watched += share.watched - entry.counted.watched;
+  healthy.failing += share.failing - entry.counted.failing;
+  healthy.suspect += share.suspect - entry.counted.suspect;
+  entry.counted = share;
 }
 
 void CheckLedger::set_held(Entry& entry, bool is_held) {
@@ -87,9 +165,9 @@ void CheckLedger::set_held(Entry& entry, bool is_held) {
 
 void CheckLedger::set_failing(const std::string& key, Entry& entry, bool is_failing, Nanos now) {
   if (entry.is_failing == is_failing) return;
-  guard_of(entry).count(entry.can_deregister(), entry.is_failing, -1);
-  guard_of(entry).count(entry.can_deregister(), is_failing, 1);
+  count_failure(entry, -1);
   entry.is_failing = is_failing;
+  count_failure(entry, 1);
   entry.is_overdue = false;
   set_held(entry, false);
   if (!is_failing || !entry.can_deregister()) return deregistrations_.end(key);
@@ -98,6 +176,10 @@ void CheckLedger::set_failing(const std::string& key, Entry& entry, bool is_fail
 }
 
 void CheckLedger::review(const std::string& key, Entry& entry, Nanos now) {
+  // A probe gives no warning before it meets silence.
+  const bool is_suspect = entry.is_late || entry.check.ttl == Nanos::zero();
+  set_share(entry,
+            entry.is_healthy() ? Share{1, entry.silence ? 1 : 0, is_suspect ? 1 : 0} : Share{});
   const agent::CheckResult& stored = entry.check.stored;
   set_failing(key, entry, stored.status == CheckStatus::critical && !entry.has_new_status(), now);
   if (!entry.latest || *entry.latest == stored) {
@@ -117,21 +199,27 @@ void CheckLedger::expire_ttl(const std::string& key, Nanos now) {
   std::string last = entry.latest.value_or(entry.check.stored).output;
   // An earlier leader may have found it expired.
   if (!last.starts_with(agent::ttl_expired_output(""))) last = agent::ttl_expired_output(last);
-  entry.latest = {CheckStatus::critical, std::move(last)};
-  review(key, entry, now);
+  doubt(key, entry, {CheckStatus::critical, std::move(last)}, now);
 }
 
 void CheckLedger::judge_overdue(const std::string& key, Nanos now) {
   Entry& entry = entries_.at(key);
   const Nanos recovery =
       std::max(entry.check.deregister_after, 2 * std::max(entry.check.interval, entry.check.ttl));
-  set_held(entry, guard_of(entry).holds(entry.deregister_at, recovery, now));
+  const Guards& guards = guards_of(entry);
+  set_held(entry, guards.all.holds(entry.deregister_at, recovery, now) ||
+                      guards.many.holds(entry.deregister_at, recovery, now));
   if (entry.is_held) return deregistrations_.start(key, held_recheck, now);
   entry.is_overdue = true;
   review(key, entry, now);
 }
 
 void CheckLedger::run_timers(Nanos now) {
+  for (const std::string& key : half_ttls_.take_expired(now, timers_per_call_max)) {
+    Entry& entry = entries_.at(key);
+    entry.is_late = true;
+    review(key, entry, now);
+  }
   for (const std::string& key : ttls_.take_expired(now, timers_per_call_max)) expire_ttl(key, now);
   for (const std::string& key : outputs_.take_expired(now, timers_per_call_max)) {
     Entry& entry = entries_.at(key);
@@ -139,8 +227,10 @@ void CheckLedger::run_timers(Nanos now) {
     entry.is_output_due = true;
     review(key, entry, now);
   }
-  probe_guard_.look(now);
-  heartbeat_guard_.look(now);
+  for (const std::string& key : silences_.take_expired(now, timers_per_call_max))
+    judge_silence(key, entries_.at(key), now);
+  probe_guards_.look(now);
+  heartbeat_guards_.look(now);
   for (const std::string& key : deregistrations_.take_expired(now, timers_per_call_max))
     judge_overdue(key, now);
 }

@@ -15,8 +15,8 @@
 
 #include "agent/rules/status.h"
 #include "base/core/duration.h"
+#include "base/core/failure_guard.h"
 #include "base/core/rng.h"
-#include "daemon/agentless/failure_guard.h"
 #include "daemon/command/catalog_commands.h"
 #include "daemon/expiry/session_timers.h"
 
@@ -39,6 +39,8 @@ class CheckLedger {
  public:
   /// A batch ends after this many bytes of output and names.
   static constexpr std::size_t batch_bytes_max = 256 << 10;
+  /// The guard keeps the status of a silent check no longer than this.
+  static constexpr Nanos status_hold_max = std::chrono::minutes(2);
 
   explicit CheckLedger(Rng rng) : rng_(rng) {}
 
@@ -52,7 +54,8 @@ class CheckLedger {
   /// nullptr if the check is not tracked. Valid until the next call that is not const.
   const TrackedCheck* find(const std::string& key) const;
 
-  /// Takes the result of a probe, or a heartbeat, which also renews the TTL.
+  /// Takes the result of a probe, or a heartbeat, which also renews the TTL. Silence must pass the
+  /// guard, like an expired TTL.
   void observe(const std::string& key, agent::CheckResult result, Nanos now);
   /// The TTL check was registered again, with the status that the catalog now shows.
   void restart_ttl(const std::string& key, Nanos now);
@@ -69,11 +72,34 @@ class CheckLedger {
   std::size_t size() const { return entries_.size(); }
   /// The number of overdue checks whose instance the guard keeps.
   std::size_t held() const { return held_; }
+  /// The number of silent checks that keep their status because of a mass failure.
+  std::size_t held_statuses(Nanos now) const;
 
  private:
+  /// The guards of probes, or those of heartbeats, each with the checks that it watches.
+  struct Guards {
+    FailureGuard::Tally healthy;
+    FailureGuard statuses{{.hold_max = status_hold_max}};
+    /// The limit keeps a deployment that leaves its old instances from ending all deregistration.
+    FailureGuard::Tally deregistering;
+    FailureGuard many{
+        {.watched_min = FailureGuard::failing_min, .hold_max = std::chrono::hours(1)}};
+    /// No instance is deregistered while every check fails.
+    FailureGuard::Tally checks;
+    FailureGuard all{{.hold_max = Nanos::max()}};
+
+    void look(Nanos now);
+  };
+  /// One check's part in Guards::healthy.
+  using Share = FailureGuard::Tally;
+
   struct Entry {
     TrackedCheck check;
     std::optional<agent::CheckResult> latest = {};
+    std::optional<agent::CheckResult> silence = {};  ///< A result that the guard holds back.
+    std::optional<Nanos> silent_since = {};
+    bool is_late = false;  ///< Half of its TTL has passed.
+    Share counted = {};
     Nanos deregister_at{};  ///< Valid while the check fails.
     bool is_failing = false;
     bool is_held = false;
@@ -87,11 +113,20 @@ class CheckLedger {
     bool can_deregister() const {
       return check.deregister_after > Nanos::zero() && !check.service.empty();
     }
+    bool is_healthy() const {
+      return (latest ? *latest : check.stored).status != agent::CheckStatus::critical;
+    }
     bool has_new_status() const { return latest && latest->status != check.stored.status; }
     bool needs_write() const { return is_overdue || has_new_status() || is_output_due; }
   };
 
-  FailureGuard& guard_of(const Entry& entry);
+  Guards& guards_of(const Entry& entry);
+  void count_failure(const Entry& entry, std::int64_t change);
+  void set_share(Entry& entry, Share share);
+  void note_contact(const std::string& key, Entry& entry, Nanos now);
+  void accept(const std::string& key, Entry& entry, agent::CheckResult result, Nanos now);
+  void doubt(const std::string& key, Entry& entry, agent::CheckResult silence, Nanos now);
+  void judge_silence(const std::string& key, Entry& entry, Nanos now);
   void set_held(Entry& entry, bool is_held);
   void set_failing(const std::string& key, Entry& entry, bool is_failing, Nanos now);
   void review(const std::string& key, Entry& entry, Nanos now);
@@ -103,11 +138,13 @@ class CheckLedger {
   Nanos update_interval_ = std::chrono::minutes(5);
   std::map<std::string, Entry> entries_;
   SessionTimers ttls_{1};
+  SessionTimers half_ttls_{1};
+  SessionTimers silences_{1};
   SessionTimers outputs_{1};
   SessionTimers deregistrations_{1};
   // A firewall can stop all probes and no heartbeat, and a load balancer the reverse.
-  FailureGuard probe_guard_;
-  FailureGuard heartbeat_guard_;
+  Guards probe_guards_;
+  Guards heartbeat_guards_;
   std::deque<std::string> queue_;  ///< May have keys that need no write any more.
   std::vector<std::string> sent_;
   std::size_t held_ = 0;

@@ -1,6 +1,7 @@
 #pragma once
 
-/// The records of RpcMethod::report_checks, which passes heartbeats on to the leader.
+/// The records of RpcMethod::report_checks, which passes heartbeats on to the leader, and of
+/// api::repeat_probe.
 
 #include <cstdint>
 #include <string>
@@ -57,6 +58,30 @@ struct HeartbeatAnswers {
 
   static constexpr auto fields() {
     return api::FieldTable{api::field(1, "Answers", &HeartbeatAnswers::answers)};
+  }
+};
+
+/// Names a check and no target, so a server probes only what its own state has accepted.
+struct ProbeCall {
+  std::string node;
+  std::string check_id;
+  std::uint64_t version = 0;  ///< definition_version()
+
+  static constexpr auto fields() {
+    using api::field;
+    using P = ProbeCall;
+    return api::FieldTable{field(1, "Node", &P::node), field(2, "CheckID", &P::check_id),
+                           field(3, "Version", &P::version)};
+  }
+};
+
+struct ProbeAnswer {
+  std::string status;
+  std::string output;
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Status", &ProbeAnswer::status),
+                           api::field(2, "Output", &ProbeAnswer::output)};
   }
 };
 

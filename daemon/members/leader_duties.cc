@@ -36,7 +36,10 @@ LeaderDuties::LeaderDuties(MembershipParts& parts)
       leases_(parts.options.leases),
       lease_seconds_(parts.jobs.metrics().gauge(
           "conclave.members.lease_seconds",
-          "Silence after which an agent is marked as failed; reported only by the leader")) {
+          "Silence after which an agent is marked as failed; reported only by the leader")),
+      leases_held_(
+          parts.jobs.metrics().gauge("conclave.members.leases_held",
+                                     "Silent agents that the mass-failure guard keeps alive")) {
   lease_seconds_.set(lease_of_no_leader);
   parts.jobs.add({.name = "member_reconciliation",
                   .scope = JobScope::term,
@@ -60,6 +63,7 @@ void LeaderDuties::end_term() {
   if (was_restored_) return;
   established_ = false;
   lease_seconds_.set(lease_of_no_leader);
+  leases_held_.set(0);
   stability_.clear();
   blocked_.clear();
   index_ = MemberIndex();

@@ -105,6 +105,7 @@ class LeaderDuties {
   NodeLeases leases_;
   LeaseReview review_;
   Gauge& lease_seconds_;
+  Gauge& leases_held_;
   MemberIndex index_;
   std::string looked_at_;  ///< The last key of the index whose turn it was.
   std::size_t fast_rounds_left_ = 0;

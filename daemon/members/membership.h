@@ -74,6 +74,7 @@ class Membership final : public ClusterOperations {
   /// whether this server can reach it.
   std::vector<api::Member> members();
   std::vector<ForeignServer> foreign_servers() const { return foreign_.list(); }
+  std::size_t held_leases() { return duties_.leases().held(); }
   HistoryGuard& history() { return discovery_.history(); }
   /// As configured: 1 with `bootstrap`, 0 if it is not set.
   std::uint64_t bootstrap_expect() const { return parts_.options.bootstrap_expect; }

@@ -21,7 +21,8 @@ void NodeLeases::begin(Nanos now) {
   timely_.clear();
   late_.clear();
   changed_ids_.clear();
-  held_ = false;
+  guard_ = FailureGuard(options_.guard);
+  held_ = 0;
 }
 
 void NodeLeases::renew(std::string_view id, Nanos now) {
@@ -103,18 +104,19 @@ NodeLeases::Guard NodeLeases::look(std::span<const std::string_view> doubtful, s
   Guard guard{.of = alive};
   guard.late = static_cast<std::size_t>(
       std::ranges::count_if(doubtful, [&](std::string_view id) { return is_late(id, now); }));
-  guard.holds = guard.of >= options_.guarded_leases_min &&
-                guard.late * 100 > guard.of * options_.guarded_percent;
   // In its first period a leader has not heard from everybody, and ends nothing.
-  if (is_first_period(now)) guard.holds = held_;
-  guard.changed = std::exchange(held_, guard.holds) != guard.holds;
+  if (is_first_period(now)) return guard;
+  if (!guard_.has_tripped(in_force_, now)) tripped_since_ = now;
+  guard_.look({static_cast<std::int64_t>(alive), static_cast<std::int64_t>(guard.late)}, now);
+  guard.holds = guard.late > 0 && guard_.holds(tripped_since_, in_force_, now);
+  guard.changed = (std::exchange(held_, guard.holds ? guard.late : 0) > 0) != guard.holds;
   return guard;
 }
 
 Lease NodeLeases::lease_of(std::string_view id, Nanos now) const {
   const Renewal* last = find(id);
   if (last != nullptr && now - last->at <= in_force_) return Lease::valid;
-  return held_ || is_first_period(now) ? Lease::unknown : Lease::ended;
+  return held_ > 0 || is_first_period(now) ? Lease::unknown : Lease::ended;
 }
 
 }  // namespace conclave::daemon

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "base/core/duration.h"
+#include "base/core/failure_guard.h"
 #include "daemon/members/leases/lease_rule.h"
 
 namespace conclave::daemon {
@@ -27,10 +28,9 @@ struct LeaseOptions {
   Nanos ttl{default_node_lease};
   bool is_fixed = false;  ///< The operator has set `ttl`, so this server grants no other lease.
   FleetSizes sizes{};
-  /// Mass-failure guard: with at least this many leases, if more than this share would end within
-  /// one period, none ends, because the network has failed and not the hosts.
-  std::uint32_t guarded_leases_min = 50;
-  std::uint32_t guarded_percent = 30;
+  /// The end of a lease also releases the node's locks. A small cluster must not wait for that, and
+  /// a fleet must not lose them all to a short network failure.
+  FailureGuard::Options guard{.watched_min = 50, .hold_max = std::chrono::minutes(15)};
 };
 
 enum class Lease : std::uint8_t {
@@ -71,6 +71,8 @@ class NodeLeases {
     std::size_t of = 0;
   };
   Guard look(std::span<const std::string_view> doubtful, std::size_t alive, Nanos now);
+  /// The number of late agents whose lease the guard holds.
+  std::size_t held() const { return held_; }
   Lease lease_of(std::string_view id, Nanos now) const;
   /// Not heard for longer than an agent that lives is silent, whatever the guard holds.
   bool is_late(std::string_view id, Nanos now) const;
@@ -102,7 +104,9 @@ class NodeLeases {
   Renewals late_;  ///< A lease that has ended is forgotten.
   std::unordered_map<std::string_view, Renewals::iterator> by_id_;  ///< Keys point into the lists.
   std::vector<std::string> changed_ids_;
-  bool held_ = false;
+  FailureGuard guard_{options_.guard};
+  Nanos tripped_since_{};
+  std::size_t held_ = 0;
 };
 
 }  // namespace conclave::daemon

@@ -46,7 +46,7 @@ void tell(const NodeLeases::Guard& guard) {
   if (guard.holds) {
     log_error("server",
               "{} of {} agents have not renewed for half a lease period: this looks like a network "
-              "failure, so no node is marked critical until they return; `force-leave` removes "
+              "failure, so no node is marked critical yet; `force-leave` removes "
               "individual nodes",
               guard.late, guard.of);
   } else {
@@ -75,6 +75,7 @@ std::vector<std::string> LeaderDuties::review_leases() {
   advance_leases(now);
   LeaseReview::Findings findings = review_.run(index_, leases_, now);
   tell(findings.guard);
+  leases_held_.set(static_cast<double>(leases_.held()));
   return std::move(findings.due);
 }
 

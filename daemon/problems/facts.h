@@ -55,6 +55,7 @@ struct Facts {
   bool accepts_any_node = false;  ///< Other hosts can reach the node ports, and need no secret.
   api::FederationReport federation = {};
   api::AgentlessReport agentless = {};
+  std::uint64_t held_leases = 0;  ///< Silent agents that the mass-failure guard keeps alive.
   std::optional<api::BackupReport> backups = {};
   std::optional<api::VerificationReport> verification = {};
   api::etcd::StatusReport etcd = {};

@@ -75,8 +75,9 @@ std::vector<std::string> hidden_instances(const AgentClient& client, const std::
     const bool has_instance = std::ranges::any_of(instances, [&](const api::ServiceEntry& one) {
       return equal_ignoring_case(one.node.node, problem.object);
     });
+    const bool is_doubt = problem.name == "statuses_held" || problem.name == "probes_moved";
     // An agent that cannot sync may have an instance that the catalog knows nothing of.
-    if (problem.name == "catalog_sync_failing" ||
+    if (problem.name == "catalog_sync_failing" || (is_doubt && !instances.empty()) ||
         (has_instance && std::ranges::count(outdating_rules, problem.name) > 0))
       lines.push_back(fmt::format("{}: {}", problem.name, problem.text()));
   }

@@ -73,6 +73,19 @@ Cases deregistrations_held(const Facts& facts) {
   return only_if(held > 0, {counted(held, "overdue check")});
 }
 
+Cases statuses_held(const Facts& facts) {
+  std::vector<std::string> held;
+  if (facts.held_leases > 0) held.push_back(counted(facts.held_leases, "agent"));
+  if (facts.agentless.held_statuses > 0)
+    held.push_back(counted(facts.agentless.held_statuses, "check"));
+  return only_if(!held.empty(), {in_words(held)});
+}
+
+Cases probes_moved(const Facts& facts) {
+  const std::uint64_t moved = facts.agentless.moved_probes;
+  return only_if(moved > 0, {counted(moved, "check")});
+}
+
 Cases checks_not_run(const Facts& facts) {
   Cases cases;
   for (const api::UnrunnableChecks& checks : facts.agentless.unrunnable)
@@ -154,6 +167,15 @@ constexpr Rule workload_table[] = {
      Audience::readers},
     {"service_degraded", Severity::warning, Kind::service, service_degraded,
      "Some instances of {0} are failing: {1} of {2}.", "", "conclave why {0}", Audience::readers},
+    {"statuses_held", Severity::warning, Kind::cluster, statuses_held,
+     "The leader suspects a network failure, and keeps the status of {1} that fell silent. Dead "
+     "instances may get traffic meanwhile.",
+     "Check the network between the servers and the instances. Remove those that are gone.",
+     "conclave watch -type=checks -state=passing"},
+    {"probes_moved", Severity::warning, Kind::cluster, probes_moved,
+     "The leader gets no answer to {1}, so it uses the results of another server that does.",
+     "Repair the leader's route to the instances, or let another server lead.",
+     "conclave operator raft transfer-leader"},
     {"deregistrations_held", Severity::warning, Kind::cluster, deregistrations_held,
      "Many checks that the cluster runs have failed together, so the leader keeps the instances of "
      "{1}.",

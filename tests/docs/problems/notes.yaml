@@ -204,10 +204,16 @@ problems:
       when: A check of a whole node is critical.
     node_without_agent:
       when: The catalog shows a node as alive that has no agent, as after a restore.
+    statuses_held:
+      when: >-
+        Many agents or checks have fallen silent together, so the
+        [guard](../start/guarantees.md#when-many-checks-fail-at-once) keeps their status.
+    probes_moved:
+      when: The target of a check answers another server, but not the leader.
     deregistrations_held:
       when: >-
         Many checks that the cluster runs have failed together, so the
-        [guard](../use/register.md#the-mass-failure-guard) keeps overdue instances.
+        [guard](../start/guarantees.md#when-many-checks-fail-at-once) keeps overdue instances.
     checks_not_run:
       when: The cluster should run a check of the node, but its definition is missing or invalid.
     agentless_name_taken:

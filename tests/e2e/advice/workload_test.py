@@ -1,11 +1,41 @@
 """The advice about services, nodes, jobs, queues and locks."""
 
+import contextlib
 import socket
+import socketserver
+import threading
 import unittest
+from collections.abc import Callable
 
-from cluster import eventually
+from cluster import Member, eventually
+from datacenters import owner_of, read_sockets
 from following import AdviceCase, follows, full_run, restart, set_clock
 from server_process import free_port
+
+
+class Instance(socketserver.ThreadingTCPServer):
+    """The target of checks. It stays silent to the servers for which `is_cut` is true."""
+
+    daemon_threads = True
+    request_queue_size = 64
+
+    def __init__(self, test: AdviceCase) -> None:
+        super().__init__(("127.0.0.1", 0), socketserver.BaseRequestHandler)
+        self.servers, self.status = test.site.members, 200
+        self.is_cut: Callable[[Member], bool] = lambda _: False
+        self.port = self.server_address[1]
+        self.check = {"HTTP": f"http://127.0.0.1:{self.port}/", "Interval": "1s", "Timeout": "2s"}
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+        test.addCleanup(self.server_close)
+        test.addCleanup(self.shutdown)
+
+    def finish_request(self, request: socket.socket, client_address: tuple[str, int]) -> None:
+        with contextlib.suppress(OSError):
+            request.recv(4096)
+            caller = owner_of(read_sockets()[client_address[1], self.port], self.servers)
+            if caller and not self.is_cut(caller):
+                request.sendall(b"HTTP/1.1 %d X\r\nContent-Length: 0\r\n\r\n" % self.status)
+            request.recv(4096)
 
 
 class Workload(AdviceCase):
@@ -104,6 +134,52 @@ class Workload(AdviceCase):
         self.follow("node_down", shows="host .* is unreachable")
         self.follow("node_down", quoted="force-leave")
         self.ends("node_down")
+
+    def statuses(self) -> list[str]:
+        answer = self.node.get("/v1/health/checks/shop")
+        return [check["Status"] for check in answer.json()] if answer.status == 200 else []
+
+    def await_statuses(self, statuses: list[str]) -> None:
+        eventually(lambda: self.statuses() == statuses, f"shop is not {statuses}", self.site)
+
+    @follows("probes_moved")
+    def test_other_servers_probe_for_a_leader_that_is_cut_off(self) -> None:
+        self.start(3, agentless={"services": True})
+        instance = Instance(self)
+        instance.is_cut = lambda server: server.known_leader() == server.rpc_address
+        for number in range(5):
+            self.put("agent/service/register", {"Name": "shop", "ID": f"shop-{number}",
+                                                "Address": "127.0.0.1", "Check": instance.check})
+        self.await_statuses(["passing"] * 5)
+        eventually(lambda: "probes_moved" in self.node.run("why", "shop").stdout, "why is silent")
+        self.follow("probes_moved")
+
+        # The cut has followed the leadership.
+        for code, status in (500, "critical"), (429, "warning"):
+            instance.status = code
+            self.await_statuses([status] * 5)
+        # A confirmed death does not wait for the guard, whose limit is beyond this test's patience.
+        instance.is_cut = lambda _: True
+        self.await_statuses(["critical"] * 5)
+        self.ends("probes_moved")
+
+    @follows("statuses_held")
+    def test_a_single_server_keeps_statuses_until_it_gets_answers(self) -> None:
+        self.start(agentless={"external_checks": True})
+        instance = Instance(self)
+        instance.is_cut = lambda _: True
+        # One request, so that no check falls silent before the others exist.
+        check = {"Node": "db", "ServiceID": "shop", "Status": "passing",
+                 "Definition": {**instance.check, "Interval": "3s"}}
+        self.put("catalog/register", {
+            "Node": "db", "Address": "127.0.0.1", "NodeMeta": {"external-node": "true"},
+            "Service": {"Service": "shop"},
+            "Checks": [{**check, "CheckID": f"shop-{number}"} for number in range(20)]})
+        self.follow("statuses_held", shows="shop-")
+        self.assertIn("statuses_held", self.node.run("why", "shop").stdout)
+        instance.status, instance.is_cut = 500, lambda _: False
+        self.await_statuses(["critical"] * 20)
+        self.ends("statuses_held")
 
     @full_run
     @follows("agentless_name_taken", "checks_not_run", "deregistrations_held")

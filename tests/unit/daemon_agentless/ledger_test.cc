@@ -4,6 +4,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 namespace conclave::daemon::agentless {
 namespace ledger_test {
@@ -176,6 +177,113 @@ TEST_F(Ledger, heartbeats_do_not_hide_that_all_probes_fail) {
   observe(0, 5, critical);
   pass(2min);
   EXPECT_EQ(ledger.held(), 5U);
+}
+
+/// Instances that are probed, or send heartbeats, each at its own phase. The first few fail at the
+/// same moment, for a while. Times are in seconds.
+struct Outage {
+  explicit Outage(std::uint64_t seed) : rng(seed) {
+    for (int i = 0; i < instances; ++i) phases.push_back(draw(0, period - 1));
+  }
+  int draw(int low, int high) {
+    return low + static_cast<int>(rng.next() % static_cast<unsigned>(high - low + 1));
+  }
+
+  bool is_down(int instance, int time) const {
+    return instance < victims && time >= start && time < start + length;
+  }
+  bool is_mass() const {
+    return contact == agent::Contact::silence && instances >= 5 &&
+           (victims == instances || (victims >= 10 && victims * 10 > instances * 3));
+  }
+  bool must_pass(int instance, int time) const {
+    if (instance >= victims || time < start || time >= start + length + period) return true;
+    return is_mass() && time < start + 120;
+  }
+  bool must_fail(int instance, int time) const {
+    int limit = period;
+    if (contact == agent::Contact::silence) {
+      limit = ttl > 0 ? ttl : period;
+      const bool are_few_late = ttl > 2 * period && victims * 10 <= instances * 3;
+      if (is_mass()) {
+        limit += 120;
+      } else if (instances >= 5 && !are_few_late) {
+        limit += limit + 2;
+      }
+    }
+    return is_down(instance, time) && time >= start + limit;
+  }
+
+  static constexpr int start = 30;
+  Rng rng;
+  int instances = draw(1, rng.chance(1, 2) ? 8 : 40);
+  int victims = rng.chance(1, 3) ? instances : draw(1, instances);
+  int period = draw(2, 10);
+  int ttl = rng.chance(1, 2) ? 0 : draw(period + 1, 3 * period);
+  int length = draw(40, 180);
+  agent::Contact contact = rng.chance(2, 3)   ? agent::Contact::silence
+                           : rng.chance(1, 2) ? agent::Contact::direct
+                                              : agent::Contact::other_server;
+  std::vector<int> phases;
+};
+
+class GuardModel : public Ledger {
+ protected:
+  void report(const Outage& outage, int time) {
+    for (int i = 0; i < outage.instances; ++i) {
+      if (time % outage.period != outage.phases[static_cast<std::size_t>(i)]) continue;
+      if (!outage.is_down(i, time)) {
+        observe(i, i + 1, passing);
+      } else if (outage.ttl == 0 || outage.contact != agent::Contact::silence) {
+        ledger.observe(std::to_string(i), {critical, "", outage.contact}, now);
+      }
+    }
+  }
+  void run(const Outage& outage) {
+    for (int i = 0; i < outage.instances; ++i) {
+      add(std::to_string(i),
+          {.ttl = outage.ttl * 1s, .interval = outage.period * 1s, .stored = {passing, ""}});
+    }
+    for (int time = 0; time < Outage::start + outage.length + 15; ++time, now += 1s) {
+      report(outage, time);
+      pass(0s);
+      for (int i = 0; i < outage.instances; ++i) {
+        const bool passes = catalog[std::to_string(i)].stored.status == passing;
+        ASSERT_FALSE(passes ? outage.must_fail(i, time) : outage.must_pass(i, time))
+            << "instance " << i << " at " << time << (passes ? " passes" : " fails");
+      }
+      if (time != Outage::start + 35) continue;
+      EXPECT_EQ(static_cast<int>(ledger.held_statuses(now)), outage.is_mass() ? outage.victims : 0);
+    }
+    EXPECT_EQ(ledger.held_statuses(now), 0U);
+  }
+};
+
+TEST_F(GuardModel, only_mass_silence_keeps_statuses_from_the_first_failure_up_to_the_limit) {
+  int mass_failures = 0;
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    const Outage outage(seed);
+    SCOPED_TRACE(testing::Message()
+                 << "seed " << seed << ": " << outage.victims << " of " << outage.instances
+                 << ", period " << outage.period << ", TTL " << outage.ttl);
+    ledger = CheckLedger(Rng(seed));
+    catalog.clear();
+    run(outage);
+    mass_failures += outage.is_mass() ? 1 : 0;
+  }
+  EXPECT_GT(mass_failures, 30);
+}
+
+TEST_F(Ledger, an_answer_or_a_confirmation_ends_the_hold_of_its_check_at_once) {
+  add_probes(20);
+  for (const auto& [id, check] : catalog)
+    ledger.observe(id, {critical, "", agent::Contact::silence}, now);
+  EXPECT_EQ(pass(1min), 0);
+  ledger.observe("0", {critical, "500"}, now);
+  ledger.observe("1", {critical, "timeout", agent::Contact::other_server}, now);
+  ledger.forget("2");
+  EXPECT_EQ(pass(0s), 2);
+  EXPECT_EQ(ledger.held_statuses(now), 17U);
 }
 
 }  // namespace ledger_test

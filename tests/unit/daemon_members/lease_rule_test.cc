@@ -127,7 +127,8 @@ class LeaseReviewTest : public testing::Test {
 
   MemoryRows rows;
   MemberIndex index;
-  NodeLeases leases{{.sizes = {.paced_from = 4, .stretched_above = 6}, .guarded_leases_min = 10}};
+  NodeLeases leases{
+      {.sizes = {.paced_from = 4, .stretched_above = 6}, .guard = {.hold_max = 1min}}};
   LeaseReview review;
   Nanos now{};
 };
@@ -154,8 +155,8 @@ TEST_F(LeaseReviewTest, finds_what_a_scan_of_all_members_finds) {
       review.begin();
     }
     const Status status = rng.chance(2, 3) ? Status::alive : static_cast<Status>(rng.between(1, 4));
-    if (rng.chance(1, 2)) put(rng.below(20), status, rng.chance(1, 8));
-    for (std::uint64_t n = rng.below(5); n > 0; --n) leases.renew(id_of(rng.below(20)), now);
+    if (rng.chance(1, 2)) put(rng.below(30), status, rng.chance(1, 8));
+    for (std::uint64_t n = rng.below(5); n > 0; --n) leases.renew(id_of(rng.below(30)), now);
     LeaseReview::Findings findings = round();
     LeaseReview::Findings scan;
     for (const auto& [key, member] : index.entries()) {

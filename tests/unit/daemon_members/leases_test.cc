@@ -51,11 +51,27 @@ TEST(Leases, a_fault_of_the_network_ends_none) {
   EXPECT_EQ(guard.late, 31u);
   EXPECT_EQ(leases.lease_of(all[99], seconds(111)), Lease::unknown);
   EXPECT_EQ(leases.lease_of(all[0], seconds(111)), Lease::valid);
-  // One of them returns: the rest are hosts that died.
+  // One of them returns. The rest get a period to follow it, or they are hosts that died.
   leases.renew(all[99], seconds(112));
-  guard = look(leases, all, seconds(112));
+  EXPECT_TRUE(look(leases, all, seconds(112)).holds);
+  for (std::size_t n = 0; n < 70; ++n) leases.renew(all[n], seconds(120));
+  guard = look(leases, all, seconds(121));
   EXPECT_TRUE(!guard.holds && guard.changed);
-  EXPECT_EQ(leases.lease_of(all[98], seconds(112)), Lease::ended);
+  EXPECT_EQ(leases.lease_of(all[98], seconds(121)), Lease::ended);
+}
+
+TEST(Leases, each_mass_failure_is_held_for_fifteen_minutes) {
+  NodeLeases leases({.ttl = seconds(10)});
+  leases.begin(seconds(0));
+  const auto all = ids(50);
+  for (const int start : {100, 2000}) {
+    for (int time = 0; time < 1000; time += 5) {
+      look(leases, all, seconds(start + time));
+      ASSERT_EQ(leases.held(), time < 900 ? 50U : 0U) << time;
+      ASSERT_EQ(leases.lease_of(all[0], seconds(start + time)),
+                time < 900 ? Lease::unknown : Lease::ended);
+    }
+  }
 }
 
 TEST(Leases, few_agents_are_not_guarded) {

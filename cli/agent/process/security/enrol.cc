@@ -208,8 +208,7 @@ Task<void> enrol_into(Loop* loop, Enrollee self, EnrolRequest request,
   for (;;) {
     Result<void> done = co_await enrol(loop, self, request, servers);
     // The node's previous instance may also have been the leader, so wait out an election too.
-    const bool must_wait =
-        !done && (done.error().reason == Reason::node_still_alive || lacks_leader(done.error()));
+    const bool must_wait = !done && is_passing_refusal(done.error());
     *out = std::move(done);
     if (!must_wait || system_clock().boot_now() >= give_up) break;
     co_await sleep_for(*loop, retry_period);

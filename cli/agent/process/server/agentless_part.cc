@@ -3,6 +3,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "agent/checks/probes.h"
+#include "base/run/condition.h"
 #include "base/run/run_on.h"
 #include "daemon/agentless/operations.h"
 #include "daemon/http/parameters.h"
@@ -122,6 +124,41 @@ class FrontRegistry final : public agent::ClusterRegistry {
   const bool is_on_;
 };
 
+Task<void> publish_probe(agent::Probe probe, agent::Publish publish) { publish(co_await probe()); }
+
+/// Unlike run_on(), it leaves nothing of one loop with the other: a probe may outlast a shutdown.
+Task<agent::CheckResult> probe_on(Loop* there, Loop* here, agent::Probe probe) {
+  struct Reply {
+    explicit Reply(Loop& loop) : arrived(loop) {}
+    std::optional<agent::CheckResult> result;
+    Condition arrived;
+  };
+  const auto reply = std::make_shared<Reply>(*here);
+  const auto publish = [here, weak = std::weak_ptr(reply)](agent::CheckResult result) {
+    here->post([weak, result = std::move(result)] {
+      if (const auto waiting = weak.lock()) {
+        waiting->result = result;
+        waiting->arrived.notify_all();
+      }
+    });
+  };
+  there->post([there, probe = std::move(probe), publish] {
+    there->spawn("probe", publish_probe(probe, publish));
+  });
+  while (!reply->result) co_await reply->arrived.wait_for(std::chrono::minutes(1));
+  co_return std::move(*reply->result);
+}
+
+std::vector<std::string> other_voters(const daemon::MembershipParts& server) {
+  std::vector<std::string> addresses;
+  const raft::Configuration configuration = server.raft.configuration();
+  for (const raft::Server& one : configuration.servers) {
+    if (one.suffrage == raft::Suffrage::voter && one.id.value != server.card().node.id)
+      addresses.push_back(one.address);
+  }
+  return addresses;
+}
+
 }  // namespace
 
 std::unique_ptr<agent::ClusterRegistry> make_cluster_registry(daemon::AccessContext& front,
@@ -130,7 +167,9 @@ std::unique_ptr<agent::ClusterRegistry> make_cluster_registry(daemon::AccessCont
   return std::make_unique<FrontRegistry>(front, heartbeats);
 }
 
-void connect_probes(agentless::CheckLeader& leader, Loop& main, AgentPart& agent) {
+void connect_probes(agentless::CheckLeader& leader, const daemon::MembershipParts& server,
+                    AgentPart& agent) {
+  Loop& main = server.main;
   const auto start = [&leader, &main, &agent](const std::string& key, std::uint64_t version,
                                               api::CheckDefinition check,
                                               std::optional<agent::CheckStatus> inherited) {
@@ -139,14 +178,24 @@ void connect_probes(agentless::CheckLeader& leader, Loop& main, AgentPart& agent
         leader.take_result(key, version, result);
       });
     };
-    agent.loop().post([&agent, key, check = std::move(check), inherited, publish] {
-      agent.cluster_probes().start(key, check, inherited, publish);
+    const Nanos timeout = agent::timeout_of(check, agent::network_timeout);
+    const auto doubt = [&leader, &main, &agent, key, version,
+                        timeout](const agent::CheckResult& silence) {
+      return probe_on(&main, &agent.loop(),
+                      [=, &leader] { return leader.doubt(key, version, timeout, silence); });
+    };
+    agent.loop().post([&agent, key, check = std::move(check), inherited, doubt, publish] {
+      agent.cluster_probes().start(key, check, inherited, doubt, publish);
     });
   };
   const auto stop = [&agent](const std::string& key) {
     agent.loop().post([&agent, key] { agent.cluster_probes().stop(key); });
   };
-  leader.connect({start, stop});
+  const auto run_once = [&main, &agent](const api::CheckDefinition& check) {
+    return probe_on(&agent.loop(), &main,
+                    [&agent, check] { return agent.cluster_probes().run_once(check); });
+  };
+  leader.connect({start, stop, run_once, [&server] { return other_voters(server); }});
 }
 
 }  // namespace conclave::cli

@@ -8,6 +8,7 @@
 #include "cli/agent/process/agent_part.h"
 #include "daemon/agentless/check_leader.h"
 #include "daemon/agentless/heartbeats.h"
+#include "daemon/members/membership_parts.h"
 #include "daemon/request/context.h"
 
 namespace conclave::cli {
@@ -17,6 +18,7 @@ std::unique_ptr<agent::ClusterRegistry> make_cluster_registry(
     daemon::AccessContext& front, daemon::agentless::Heartbeats& heartbeats);
 
 /// Lets the leader's job on `main` run its probes on the agent's loop.
-void connect_probes(daemon::agentless::CheckLeader& leader, Loop& main, AgentPart& agent);
+void connect_probes(daemon::agentless::CheckLeader& leader, const daemon::MembershipParts& server,
+                    AgentPart& agent);
 
 }  // namespace conclave::cli

@@ -101,6 +101,7 @@ Task<void> ServerProblems::complete_cluster(daemon::problems::Facts* facts,
         (co_await front_.clients->report_unpermitted(daemon::listed_clients_max)).unpermitted;
   }
   facts->agentless = server_.check_leader().report();
+  facts->held_leases = server_.membership().held_leases();
   facts->backups = co_await server_.backups().report();
   facts->federation = co_await server_.federation().report();
 }

@@ -293,7 +293,7 @@ void ServerRole::connect(AgentPart& agent) {
     agent.add_routes(front->router(), registries_.back().get());
   }
   if (registries_.front()->is_on()) agent.yield_services_to(*registries_.front());
-  connect_probes(server_->check_leader(), main_, agent);
+  connect_probes(server_->check_leader(), server_->membership().parts(), agent);
   server_->replica().before_changes(std::bind_front(&daemon::ChangeRelay::append, &changes_));
   server_->replica().on_changes([this](const std::shared_ptr<const daemon::ChangeSet>& changes) {
     // First: who is told of a change over HTTP may ask DNS next.

@@ -1,0 +1,71 @@
+#include "daemon/agentless/second_opinions.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "api/rpc/lasting_calls.h"
+#include "base/core/thresholds.h"
+#include "base/run/run_together.h"
+#include "base/run/sleep.h"
+#include "daemon/replica/call_leader.h"
+
+namespace conclave::daemon::agentless {
+namespace {
+
+/// The time that a call may take besides its probe.
+constexpr Nanos opinion_margin = std::chrono::seconds(2);
+constexpr Nanos opinion_turn_pause = std::chrono::milliseconds(250);
+/// Keeps sums of times from overflowing, because a check may have any timeout.
+constexpr Nanos opinion_wait_max = std::chrono::minutes(10);
+
+bool is_alive(const std::optional<agent::CheckResult>& result) {
+  return result && result->status != agent::CheckStatus::critical;
+}
+
+}  // namespace
+
+Task<std::optional<agent::CheckResult>> SecondOpinions::ask(std::string key, ProbeCall call,
+                                                            std::vector<std::string> voters,
+                                                            Nanos timeout) {
+  timeout = std::min(timeout, opinion_wait_max) + opinion_margin;
+  // The other half of a connection's calls is left for the leader's other work.
+  for (Nanos waited{}; 2 * under_way_ >= thresholds.rpc_calls; waited += opinion_turn_pause) {
+    if (waited >= timeout) co_return std::nullopt;
+    co_await sleep_for(parts_.jobs.loop(), opinion_turn_pause);
+  }
+  ++under_way_;
+  std::optional<agent::CheckResult> result;
+  const auto known = witnesses_.find(key);
+  if (known != witnesses_.end() && std::erase(voters, known->second) > 0) {
+    std::vector<std::string> witness{known->second};
+    result = co_await best_of(key, call, std::move(witness), timeout);
+  }
+  if (!is_alive(result)) {
+    auto other = co_await best_of(key, std::move(call), std::move(voters), timeout);
+    if (other) result = std::move(other);
+  }
+  --under_way_;
+  if (!is_alive(result)) forget(key);
+  co_return result;
+}
+
+Task<std::optional<agent::CheckResult>> SecondOpinions::best_of(std::string key, ProbeCall call,
+                                                                std::vector<std::string> voters,
+                                                                Nanos timeout) {
+  std::vector<Task<Result<ProbeAnswer>>> calls;
+  calls.reserve(voters.size());
+  for (const std::string& voter : voters)
+    calls.push_back(call_node<ProbeAnswer>(parts_.rpc, voter, api::repeat_probe, call, timeout));
+  auto answers = co_await run_together(&parts_.jobs.loop(), "second opinion", std::move(calls));
+  std::optional<agent::CheckResult> best;
+  for (std::size_t i = 0; i < voters.size(); ++i) {
+    const auto status = answers[i] ? agent::parse_status(answers[i]->status) : std::nullopt;
+    if (!status || (best && best->status <= *status)) continue;
+    best = {*status, std::move(answers[i]->output), agent::Contact::other_server};
+    if (is_alive(best)) witnesses_[key] = voters[i];
+  }
+  co_return best;
+}
+
+}  // namespace conclave::daemon::agentless
