@@ -32,7 +32,7 @@ def serve(port: str, name: str) -> None:
     def health(_request: bytes, _context: grpc.ServicerContext) -> bytes:
         return NOT_SERVING if time.monotonic() < ready_at else SERVING
 
-    server = grpc.server(ThreadPoolExecutor(CALLERS + 2), handlers=[
+    server = grpc.server(ThreadPoolExecutor(16), handlers=[
         grpc.method_handlers_generic_handler(
             service, {method: grpc.unary_unary_rpc_method_handler(handler)})
         for service, method, handler in (("web", "Who", who),

@@ -17,6 +17,53 @@ ADDRESS[c2]=${ADDRESS[s1]}
 # its instances.
 CLUSTER_CA=
 SERVICE_TOKEN=
+MANUAL=$HERE/../../../../docs/use/discover.md
+JAVA_OPTIONS=(-Xmx200m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData)
+SPRING=(-cp "$SCRATCH/classes:$PACKAGES/spring-cloud/*" SpringOrders
+  --spring.application.name=orders)
+# The process PID[NAME.calls] writes a line for each call of a client to the file NAME.calls: the
+# backend's answer, or an error.
+CLIENTS=()
+
+# Prints the code in the second column of the manual's table of clients, one item on each line.
+needs() {  # client
+  grep -F "| $1 |" "$MANUAL" | cut -d'|' -f3 | awk -F'`' '{ for (i = 2; i < NF; i += 2) print $i }'
+}
+
+start() {  # name command...
+  "${CLEAN[@]}" "${@:2}" >>"$SCRATCH/$1.log" 2>&1 &
+  PID[$1]=$!
+}
+
+compile() {  # package class
+  succeeds "$2 compiles" javac "${JAVA_OPTIONS[@]/#/-J}" -proc:none -d "$SCRATCH/classes" \
+    -cp "$PACKAGES/$1/*" "$HERE/$2.java" || exit 1
+}
+
+not_reached() {  # answers...
+  local client answer latest
+  for client in "${CLIENTS[@]}"; do
+    latest=$(tail -n 40 "$SCRATCH/$client.calls")
+    for answer in "$@"; do
+      [[ $latest == *"$answer"* ]] || { echo "$client: ${latest##*$'\n'}"; break; }
+    done
+  done
+}
+all_reach() { expect "every client reaches $*" "" 300 not_reached "$@" || exit 1; }  # answers...
+
+has_more_lines() { [[ $(wc -l <"$1") -gt $2 ]] && echo yes; }  # file lines
+
+# Stops the clients, after enough further calls to show an address that one has kept too long.
+no_call_failed() {
+  local client calls
+  for client in "${CLIENTS[@]}"; do
+    calls=$SCRATCH/$client.calls
+    expect "$client still calls" yes 60 has_more_lines "$calls" $(($(wc -l <"$calls") + 10))
+    stop "$client.calls" KILL
+    same "$client: none of $(wc -l <"$calls") calls failed" "" \
+      "$(grep -vxE 'web[0-9]-(old|new)' "$calls" | sort | uniq -c)"
+  done
+}
 
 backends() {  # port options
   local name
@@ -25,14 +72,14 @@ backends() {  # port options
 servers_in_balancer() {
   curl -s -m 5 --noproxy '*' 'http://127.0.0.1:8404/;csv' | grep -cE '^[a-z]+,s[0-9],.*,UP,'
 }
-balancer_has_all() { expect "HAProxy uses all three servers" 6 60 servers_in_balancer || exit 1; }
+balancer_has_all() { expect "HAProxy uses all three servers" 9 60 servers_in_balancer || exit 1; }
 
 # On a secured cluster, HAProxy terminates HTTPS with balancer.pem and connects to the servers'
 # HTTPS port. It passes the TLS of the gRPC port through.
 start_balancer() {
-  local http=8500 grpc=8502 front='' back=''
+  local http=8500 front='' back=''
   if [[ -n $CLUSTER_CA ]]; then
-    http=8501 grpc=8503 front="ssl crt $SCRATCH/balancer.pem" back="ssl ca-file $CLUSTER_CA"
+    http=8501 front="ssl crt $SCRATCH/balancer.pem" back="ssl ca-file $CLUSTER_CA"
   fi
   cat >"$SCRATCH/haproxy.cfg" <<CONFIG
 global
@@ -54,8 +101,11 @@ listen http
   bind 127.0.0.1:$http $front
 $(backends "$http" "$back")
 listen grpc
-  bind 127.0.0.1:$grpc
-$(backends "$grpc" "port 8500")
+  bind 127.0.0.1:8502
+$(backends 8502 "port 8500")
+listen grpctls
+  bind 127.0.0.1:8503
+$(backends 8503 "port 8500")
 frontend stats
   mode http
   no log
@@ -84,6 +134,11 @@ secure_cluster() {  # service
     -subj /CN=balancer -addext subjectAltName=IP:127.0.0.1 -out "$SCRATCH/balancer.pem" \
     -keyout "$SCRATCH/balancer.pem.key" || exit 1
   start_balancer
+}
+
+make_trust_store() {  # certificate
+  succeeds "a trust store" keytool -importcert -noprompt -file "$1" \
+    -keystore "$SCRATCH/trust.p12" -storepass changeit || exit 1
 }
 
 restart_server() {  # name [command to run while it is down]
