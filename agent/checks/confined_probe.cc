@@ -86,8 +86,8 @@ Task<CheckResult> probe_confined(Loop* loop, std::shared_ptr<const api::CheckDef
   Addresses permitted = wanted;
   if (instance != target->host) permitted = co_await addresses_of(loop, instance, deadline);
   if (wanted.empty() || permitted.empty())
-    co_return critical("lookup " + (wanted.empty() ? target->host : instance) + ": no such host",
-                       true);
+    co_return critical(
+        "dial: lookup " + (wanted.empty() ? target->host : instance) + ": no such host", true);
   for (const ip::address& address : wanted) {
     if (std::ranges::count(permitted, address) == 0 || is_of_this_host(address)) continue;
     const Probe probe =

@@ -23,11 +23,14 @@ Task<Result<void>> LocalRegistry::authorize(Request request, api::Claim claim) {
   co_return check_registration(*request->caller, context_.local, claim);
 }
 
-/// A server that takes the services of other hosts also confines those that stay local.
+/// A server that takes the services of other hosts also confines those that stay local. A token
+/// that may write its node, such as Nomad's, can probe anything with a check of the node anyway.
 void LocalRegistry::confine(Request request, api::CheckDefinition& check,
                             const std::string& address) const {
   if (request->cluster == nullptr || !request->cluster->is_on() ||
-      !api::has_network_target(check) || api::may_probe_anywhere(*request->caller))
+      !api::has_network_target(check) || api::may_probe_anywhere(*request->caller) ||
+      request->caller->allows(api::Resource::node, api::Level::write,
+                              context_.local.image().node.node))
     return;
   if (const auto known = context_.local.checks().find(check.id);
       known != context_.local.checks().end()) {

@@ -123,8 +123,9 @@ Task<Result<void>> confine_probes(Access access, CommandBody* body) {
   std::erase_if(checks, [](const WrittenCheck& one) { return !one.probes(); });
   if (checks.empty()) co_return Result<void>();
   const bool keeps_node = registration != nullptr && (**registration).skip_node_update;
-  // The token or the stored definition may be new.
-  CONCLAVE_CO_TRY(co_await catch_up(access.context, access.requester));
+  // The token or the stored definition may be new. The writes of /v1/agent have just caught up.
+  if (registration == nullptr || !(**registration).agentless)
+    CONCLAVE_CO_TRY(co_await catch_up(access.context, access.requester));
   co_return co_await authorize(access.context, access.requester, [&]() -> Result<void> {
     CONCLAVE_TRY_ASSIGN(const CachedGrant cached, grant_now(context, *access.requester));
     if (api::may_probe_anywhere(*cached.grant)) return {};

@@ -55,9 +55,10 @@ Task<Result<void>> send_heartbeat(Access access, Heartbeats* heartbeats, std::st
 std::optional<api::NodeService> stored_service(AccessContext& context, const std::string& id);
 std::optional<api::HealthCheck> stored_check(AccessContext& context, const std::string& id);
 
+bool may_write(Access access, const std::string& service);
 /// Returns the ID that the client's instance or check has if it is a second replica.
 std::string replica_id(Access access, const std::string& id);
-/// Returns what the client means by an ID: its own replica's, if it has one.
+/// Returns what the client means by an ID: its own replica's, if it has or had one.
 std::optional<api::NodeService> meant_service(Access access, const std::string& id);
 std::optional<api::HealthCheck> meant_check(Access access, const std::string& id);
 /// Denies a registration with this server's own agent that would hide another owner's IDs.

@@ -11,6 +11,7 @@
 #include "daemon/request/watch/awaited_evaluation.h"
 #include "daemon/tables/agentless/check_definitions.h"
 #include "daemon/tables/checks.h"
+#include "daemon/tables/history/catalog_versions.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/removals/unfinished.h"
 #include "daemon/tables/row.h"
@@ -86,13 +87,30 @@ Task<Result<api::AgentListing>> list_rows(Access access, Table table, std::strin
   co_return api::AgentListing{text->substr(0, text->size() - 1), text->back() == '1'};
 }
 
+/// Whether the client had a replica beside this instance, and it is gone. A late heartbeat or a
+/// repeated deregistration then means that replica. The catalog's history is the evidence.
+bool has_outlived_client(Access access, const std::string& service, const std::string& id) {
+  const ReadSnapshot state = whole_state(*access.context);
+  const std::string key = service_by_name_key(service, api::agentless_node, replica_id(access, id));
+  std::uint64_t removed_at = 0;
+  state.rows().scan_prefix(catalog_versions_below(ChangeOp::erase, key),
+                           [&](std::string_view version, std::string_view) {
+                             removed_at = parse_catalog_version_key(version).ended_at;
+                             return true;
+                           });
+  if (removed_at == 0) return false;
+  const auto holder = find_service(state.rows(), api::agentless_node, id);
+  return holder && holder->modify_index < removed_at &&
+         holder->address != access.requester->address;
+}
+
+}  // namespace
+
 bool may_write(Access access, const std::string& service) {
   return check_permission(*access.context, *access.requester, api::Resource::service,
                           api::Level::write, service)
       .has_value();
 }
-
-}  // namespace
 
 std::optional<api::NodeService> stored_service(AccessContext& context, const std::string& id) {
   const ReadSnapshot state = whole_state(context);
@@ -113,13 +131,17 @@ std::string replica_id(Access access, const std::string& id) {
 std::optional<api::NodeService> meant_service(Access access, const std::string& id) {
   auto own = stored_service(*access.context, replica_id(access, id));
   if (own && may_write(access, own->service)) return own;
-  return stored_service(*access.context, id);
+  auto named = stored_service(*access.context, id);
+  if (named && has_outlived_client(access, named->service, id)) named.reset();
+  return named;
 }
 
 std::optional<api::HealthCheck> meant_check(Access access, const std::string& id) {
   auto own = stored_check(*access.context, replica_id(access, id));
   if (own && may_write(access, own->service_name)) return own;
-  return stored_check(*access.context, id);
+  auto named = stored_check(*access.context, id);
+  if (named && has_outlived_client(access, named->service_name, named->service_id)) named.reset();
+  return named;
 }
 
 Result<void> check_local_claim(AccessContext& context, const api::Grant& grant,
@@ -135,7 +157,9 @@ Task<Result<std::optional<api::AgentInstance>>> read_instance(Access access, std
   AccessContext& context = *access.context;
   if (!context.settings->agentless_services && !meant_service(access, id)) co_return std::nullopt;
   CONCLAVE_CO_TRY(co_await await_best_state(access));
-  if (const auto meant = meant_service(access, id)) id = meant->id;
+  const auto meant = meant_service(access, id);
+  if (!meant && stored_service(context, id)) co_return std::nullopt;
+  if (meant) id = meant->id;
   const std::uint64_t job = UnfinishedRemovals(whole_state(context).rows())
                                 .job_of_stored(service_key(api::agentless_node, id));
   if (job != 0) CONCLAVE_CO_TRY(co_await await_removal(&context, job));

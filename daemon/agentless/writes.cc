@@ -1,5 +1,7 @@
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "agent/rules/definitions.h"
@@ -7,6 +9,8 @@
 #include "agent/rules/validate.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
+#include "base/net/names.h"
+#include "base/run/clock.h"
 #include "base/run/log.h"
 #include "daemon/agentless/definitions.h"
 #include "daemon/agentless/operations.h"
@@ -16,9 +20,14 @@
 #include "daemon/state/agentless.h"
 #include "daemon/tables/agentless/check_definitions.h"
 #include "daemon/tables/checks.h"
+#include "daemon/tables/meta.h"
 
 namespace conclave::daemon::agentless {
 namespace {
+
+constexpr Nanos replica_lookup_timeout = std::chrono::seconds(2);
+/// After losing this many races for its ID, a registration replaces the winner if it may.
+constexpr int registration_races_max = 3;
 
 /// The request ID lets the server repeat the command if the leader is lost.
 Task<Result<void>> commit_once(Access access, CommandBody body, CommitOptions options = {}) {
@@ -53,15 +62,18 @@ Deregister removal_of(std::string service_id, std::string check_id) {
   return {std::string(api::agentless_node), std::move(service_id), std::move(check_id)};
 }
 
-/// Whether `wanted` runs beside `holder`, which has its ID. Later requests carry only that ID, so
-/// the client must connect from the instance's address. If the instance has merely moved, the
-/// holder's checks take the old address out of traffic. An ID in maintenance stays in it.
-bool is_second_replica(Access access, const api::NodeService& holder,
-                       const api::NodeService& wanted) {
-  if (holder.service != wanted.service || holder.address == wanted.address ||
-      wanted.address != access.requester->address ||
-      stored_check(*access.context, agent::maintenance_id(holder.id)))
-    return false;
+/// Whether the client connects from this IP address or host name.
+Task<bool> is_client_at(Access access, std::string host) {
+  const auto found = co_await conclave::look_up(access.context->loop, std::move(host),
+                                                system_clock().boot_now() + replica_lookup_timeout);
+  co_return found&& std::ranges::any_of(*found, [access](const auto& address) {
+    return address.to_string() == access.requester->address;
+  });
+}
+
+/// An ID in maintenance moves with its maintenance.
+bool is_in_use(Access access, const api::NodeService& holder) {
+  if (stored_check(*access.context, agent::maintenance_id(holder.id))) return false;
   const ReadSnapshot state = whole_state(*access.context);
   bool is_live = false;
   visit_service_checks(state.rows(), api::agentless_node, holder.id,
@@ -70,6 +82,17 @@ bool is_second_replica(Access access, const api::NodeService& holder,
                          return !is_live;
                        });
   return is_live;
+}
+
+/// Whether `wanted` runs beside `holder`, which has its ID. Later requests carry only that ID, so
+/// the client must connect from the instance's address. If the instance has merely moved, the
+/// holder's checks take the old address out of traffic.
+Task<bool> is_second_replica(Access access, api::NodeService holder, api::NodeService wanted) {
+  if (holder.service != wanted.service || holder.address == wanted.address ||
+      !is_in_use(access, holder) || !may_write(access, wanted.service))
+    co_return false;
+  if (!co_await is_client_at(access, wanted.address)) co_return false;
+  co_return !co_await is_client_at(access, holder.address);
 }
 
 void use_replica_ids(Access access, Register& command) {
@@ -91,6 +114,34 @@ Task<Result<Beat>> beat_as_permitted(Access access, Heartbeats* heartbeats, Hear
   co_return co_await heartbeats->send(std::move(heartbeat));
 }
 
+/// One attempt, which returns a warning or "". With `yields`, it can fail with id_just_taken.
+Task<Result<std::string>> try_registration(Access access, Register command, bool yields) {
+  AccessContext& context = *access.context;
+  const api::NodeService wanted = command.service.value_or(api::NodeService{});
+  CONCLAVE_CO_TRY(co_await catch_up(access.context, access.requester));
+  if (yields && command.service)
+    command.service->modify_index = read_meta(whole_state(context).rows()).revision + 1;
+  auto before = meant_service(access, wanted.id);
+  if (!before) before = stored_service(context, wanted.id);
+  bool is_replica = before && !equal_ignoring_case(before->id, wanted.id);
+  if (before && !is_replica && command.agentless && !command.agentless->replaces_checks)
+    is_replica = co_await is_second_replica(access, *before, wanted);
+  if (is_replica) use_replica_ids(access, command);
+  CONCLAVE_CO_TRY(co_await commit_registration(access, std::move(command)));
+  if (is_replica) {
+    co_return fmt::format("replicas share the service ID {}, so this one is listed as {}",
+                          in_quotes(wanted.id), in_quotes(replica_id(access, wanted.id)));
+  }
+  if (!before || (before->address == wanted.address && before->port == wanted.port)) co_return "";
+  const std::string warning = fmt::format(
+      "service ID {} moved from {} port {} to {} port {}; each instance needs an ID of its own",
+      in_quotes(wanted.id), in_quotes(before->address), before->port, in_quotes(wanted.address),
+      wanted.port);
+  address_changes(context.metrics).add();
+  log_warn("agentless", "{}", warning);
+  co_return warning;
+}
+
 }  // namespace
 
 Counter& address_changes(Metrics& metrics) {
@@ -106,27 +157,13 @@ bool takes_registrations(AccessContext& context) {
 Task<Result<std::string>> register_service(Access access, api::ServiceDefinition service,
                                            bool replaces_checks) {
   AccessContext& context = *access.context;
-  CONCLAVE_CO_TRY_ASSIGN(Register command, service_registration(std::move(service), replaces_checks,
-                                                                context.settings->datacenter));
-  const api::NodeService wanted = command.service.value_or(api::NodeService{});
-  CONCLAVE_CO_TRY_ASSIGN(const auto before, co_await look_up(access, meant_service, wanted.id));
-  const bool is_replica =
-      before && (!equal_ignoring_case(before->id, wanted.id) ||
-                 (!replaces_checks && is_second_replica(access, *before, wanted)));
-  if (is_replica) use_replica_ids(access, command);
-  CONCLAVE_CO_TRY(co_await commit_registration(access, std::move(command)));
-  if (is_replica) {
-    co_return fmt::format("replicas share the service ID {}, so this one is listed as {}",
-                          in_quotes(wanted.id), in_quotes(replica_id(access, wanted.id)));
+  CONCLAVE_CO_TRY_ASSIGN(
+      const Register command,
+      service_registration(std::move(service), replaces_checks, context.settings->datacenter));
+  for (int races = 0;; ++races) {
+    auto warning = co_await try_registration(access, command, races < registration_races_max);
+    if (warning || warning.error().message != id_just_taken) co_return warning;
   }
-  if (!before || (before->address == wanted.address && before->port == wanted.port)) co_return "";
-  const std::string warning = fmt::format(
-      "service ID {} moved from {} port {} to {} port {}; each instance needs an ID of its own",
-      in_quotes(wanted.id), in_quotes(before->address), before->port, in_quotes(wanted.address),
-      wanted.port);
-  address_changes(context.metrics).add();
-  log_warn("agentless", "{}", warning);
-  co_return warning;
 }
 
 Task<Result<void>> register_check(Access access, api::CheckDefinition check) {

@@ -39,6 +39,11 @@ void keep_result(const ReadRows& rows, api::HealthCheck& check) {
   check.output = before->output;
 }
 
+bool has_overtaken(const api::NodeService& holder, const api::NodeService& wanted) {
+  return wanted.modify_index != 0 && holder.modify_index >= wanted.modify_index &&
+         (holder.service != wanted.service || holder.address != wanted.address);
+}
+
 void put_check_definition(Step& step, const api::CheckDefinition& definition) {
   const std::string key = check_definition_key(definition.id);
   const std::string row = api::encode_record(definition);
@@ -119,7 +124,10 @@ std::string register_agentless(Step& step, Register command) {
   if (command.service) {
     if (std::string error = complete_service(*command.service); !error.empty()) return error;
     const auto before = find_service(step.rows(), node, command.service->id);
-    has_moved = step.has_atomic_steps() && before && before->address != command.service->address;
+    if (before && step.has_atomic_steps()) {
+      if (has_overtaken(*before, *command.service)) return std::string(id_just_taken);
+      has_moved = before->address != command.service->address;
+    }
     ensure_service(step, node, *command.service);
   }
   for (api::HealthCheck& check : command.checks) {

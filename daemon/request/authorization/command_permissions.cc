@@ -53,8 +53,9 @@ bool changes(const api::Node& wanted, const api::Node& known) {
 /// Authorizes commands. A new command type does not compile until it has an overload here.
 class CommandRules {
  public:
-  CommandRules(AccessContext& context, const api::Grant& grant)
-      : context_(context), grant_(grant) {}
+  /// `syncing_node` names the agent whose own write this is, if any.
+  CommandRules(AccessContext& context, const api::Grant& grant, std::string_view syncing_node = {})
+      : context_(context), grant_(grant), syncing_node_(syncing_node) {}
 
   // --- keys
   Result<void> check(const KvOp& op) {
@@ -247,6 +248,8 @@ class CommandRules {
     return known ? write(Resource::node, known->node) : Result<void>();
   }
 
+  /// An agent has accepted its registrations already, and copies them in any order. So it is denied
+  /// only the IDs that are in use.
   Result<void> claim_instance(const std::string& node, const api::NodeService& service) {
     if (grant_.permissions.allow_all(Resource::service, Level::write)) return {};
     const std::string id(id_of(service));
@@ -254,11 +257,13 @@ class CommandRules {
     if (service.service.empty() || owners.of_instance(id) == service.service) return {};
     CONCLAVE_TRY(api::check_name(grant_, Resource::service, service.service));
     CONCLAVE_TRY(check_spelling(service.service));
+    if (node == syncing_node_ && !owners.of_instance(id)) return {};
     return api::check_claim(grant_, owners, {service.service, id});
   }
   /// `service` is the name of the check's instance, if the same command registers it.
   Result<void> claim_check(const std::string& node, const api::HealthCheck& check,
                            const std::string& service) {
+    if (node == syncing_node_ && !find_check(state(), node, id_of(check))) return {};
     return api::check_claim(grant_, owners_on(state(), node),
                             {service, check.service_id, {std::string(id_of(check))}});
   }
@@ -303,6 +308,7 @@ class CommandRules {
 
   AccessContext& context_;
   const api::Grant& grant_;
+  std::string_view syncing_node_;
   std::optional<ReadSnapshot> snapshot_;
   std::vector<TxnError> errors_;
 };
@@ -343,7 +349,8 @@ Result<void> check_command(AccessContext& context, const Requester& requester,
   denials.clear();
   if (!context.settings->acl.enabled) return {};
   CONCLAVE_TRY_ASSIGN(const CachedGrant cached, grant_now(context, requester));
-  CommandRules rules(context, *cached.grant);
+  CommandRules rules(context, *cached.grant,
+                     requester.address.empty() ? requester.node : std::string_view());
   CONCLAVE_TRY(visit_body([&](const auto& body) { return rules.check(body); }, command.body));
   if (!command.lock.empty())
     CONCLAVE_TRY(cached.grant->check(Resource::key, Level::read, command.lock));

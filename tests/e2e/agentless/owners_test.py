@@ -13,6 +13,7 @@ import socket
 import subprocess
 import threading
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from cluster import Cluster, eventually
@@ -193,17 +194,48 @@ class TwoOwners(Case):
             self.refused(self.server.put("/v1/catalog/register", body, headers=tokens[0]), 403,
                          "node:write")
 
+        # Of two owners that want a free ID at once, one gets it.
+        with ThreadPoolExecutor(2) as pool:
+            for number in range(10):
+                both = [pool.submit(register, self.server, name, None, by, ID=f"free{number}")
+                        for name, by in (("pay", self.pay), ("shop", tokens[0]))]
+                self.assertEqual(sorted(one.result().status for one in both), [200, 403])
+
+    def test_an_agent_restores_what_it_has_accepted_in_any_order(self) -> None:
+        cluster = Cluster(1, config=SECURED)
+        self.addCleanup(cluster.start().close)
+        server, agent = cluster.members[0], cluster.add_agent("host").start()
+        agent.wait_until_listed()
+        for name, instance in ("cache", "redis-6379"), ("redis", "redis"):
+            by = token(server, name, f'service "{name}"')
+            self.ok(register(agent, name, TTL, by, ID=instance))
+            self.becomes(server, name, ["passing"])
+        agent.stop()
+        self.ok(server.put("/v1/catalog/deregister", {"Node": "host"}))
+        agent.start()
+        for name in "redis", "cache":
+            eventually(lambda name=name: health(server, name), f"{name} is not restored")
+
+
+class ServerWithNames(ServerProcess):
+    def command(self) -> list[str]:
+        hosts = self.log_path.with_name("hosts")
+        hosts.write_text("192.0.2.1 shop.test\n192.0.2.2 other.test\n127.0.0.1 inner.test\n"
+                         "127.0.0.2 old.test\n127.0.0.3 new.test\n")
+        return ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"',
+                str(hosts), *super().command()]
+
 
 class OneOwner(Case):
     def setUp(self) -> None:
-        self.server = ServerProcess(config=ON).start()
+        self.server = ServerWithNames(config=ON).start()
         self.addCleanup(self.server.close)
 
-    def put_from(self, source: str, path: str, body: object = None) -> None:
+    def put_from(self, source: str, path: str, body: object = None, status: int = 200) -> None:
         link = http.client.HTTPConnection(self.server.address, source_address=(source, 0))
         self.addCleanup(link.close)
         link.request("PUT", "/v1/agent/" + path, json.dumps(body) if body else None)
-        self.assertEqual(link.getresponse().status, 200, path)
+        self.assertEqual(link.getresponse().status, status, path)
 
     def serves(self, *addresses: str) -> None:
         def found() -> list[str]:
@@ -227,6 +259,39 @@ class OneOwner(Case):
                                    (new, "service/deregister/orders", [])):
             self.put_from(source, path)
             self.serves(*left)
+
+    def join(self, source: str, address: str) -> None:
+        self.put_from(source, "service/register",
+                      {"Name": "orders", "Address": address, "Check": TTL})
+
+    def test_replicas_that_start_at_once_are_all_listed(self) -> None:
+        sources = [f"127.0.0.{number}" for number in range(2, 10)]
+        with ThreadPoolExecutor(len(sources)) as pool:
+            list(pool.map(self.join, sources, sources))
+        self.serves(*sources)
+
+    def test_a_replica_may_register_its_host_name(self) -> None:
+        self.join("127.0.0.2", "127.0.0.2")
+        self.join("127.0.0.2", "old.test")
+        self.join("127.0.0.3", "new.test")
+        self.serves("new.test", "old.test")
+        self.put_from("127.0.0.2", "service/deregister/orders")
+        self.serves("new.test")
+
+    def test_a_replica_that_is_gone_does_not_reach_the_other(self) -> None:
+        old, new = "127.0.0.2", "127.0.0.3"
+        self.join(old, old)
+        for _ in range(2):
+            self.join(new, new)
+            self.serves(old, new)
+            self.put_from(new, "service/deregister/orders")
+            for path in "service/deregister/orders", "check/fail/service:orders":
+                self.put_from(new, path, status=404)
+            self.serves(old)
+        self.put_from(old, "service/deregister/orders")
+        self.join(new, "new.test")
+        self.put_from(new, "service/deregister/orders")
+        self.serves()
 
     def test_a_moved_id_loses_its_status_and_is_a_problem_unless_it_was_dead(self) -> None:
         self.ok(register(self.server, "dead", TTL | {"TTL": "1s"}))
@@ -261,14 +326,6 @@ class OneOwner(Case):
             "Check": {"CheckID": "_service_maintenance:orders", "ServiceID": "other"}}))
         self.ok(self.server.put("/v1/agent/service/maintenance/orders?enable=true"))
         self.serves()
-
-
-class ServerWithNames(ServerProcess):
-    def command(self) -> list[str]:
-        hosts = self.log_path.with_name("hosts")
-        hosts.write_text("192.0.2.1 shop.test\n192.0.2.2 other.test\n127.0.0.1 inner.test\n")
-        return ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"',
-                str(hosts), *super().command()]
 
 
 class Redirector(http.server.BaseHTTPRequestHandler):
@@ -343,6 +400,11 @@ class Probes(Case):
         for name, text in outputs.items():
             self.assertIn(text, eventually(lambda name=name: output(name), f"{name} is not run"))
         self.assertEqual(self.mock.reached, {"192.0.2.1"})
+
+    def test_nomad_on_a_server_has_its_own_host_probed(self) -> None:
+        nomad = token(self.server, "nomad", 'service_prefix ""', 'node_prefix ""')
+        self.ok(self.write("_nomad-", "job", "127.0.0.1", "HTTP http://127.0.0.1:PORT/", nomad))
+        self.becomes(self.server, "job", ["passing"])
 
     def test_an_operator_can_allow_more_and_a_stored_check_stays(self) -> None:
         allowed = token(self.server, "allowed", 'service_prefix "shop"', 'agent "agentless"')
