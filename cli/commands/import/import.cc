@@ -160,7 +160,9 @@ Result<int> run(Terminal& terminal, Import& job, const std::string& from, const 
 Result<ImportEnds> consul_import_ends(const Invocation& call) {
   const ParsedFlags& flags = call.flags;
   std::vector<FlagValue> from_flags = flags.values();
-  std::erase_if(from_flags, [](const FlagValue& flag) { return flag.name == "datacenter"; });
+  std::erase_if(from_flags, [&](const FlagValue& flag) {
+    return flag.name == "datacenter" || (flag.name == "token-file" && flags.value("from-token"));
+  });
   from_flags.push_back({"http-addr", call.arguments.front()});
   for (const std::string name : {"token", "ca-file", "client-cert", "client-key"}) {
     if (const auto value = flags.value("from-" + name)) from_flags.push_back({name, *value});

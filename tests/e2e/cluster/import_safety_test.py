@@ -5,6 +5,7 @@ import base64
 import http.server
 import itertools
 import subprocess
+import tempfile
 import threading
 import unittest
 
@@ -100,6 +101,13 @@ class ImportSafety(unittest.TestCase):
             self.assertIn(why, said)
         sees_all = f"-from-token={self.old.token(SEES_ALL)}"
         self.assertEqual(self.once(sees_all, self.old.address)[0], 0)
+
+    def test_the_source_does_not_get_the_token_file_of_the_destination(self):
+        with tempfile.NamedTemporaryFile(buffering=0) as file:
+            file.write(b"only-for-the-destination")
+            code, said = self.once(f"-from-token={MANAGER}", f"-token-file={file.name}",
+                                   self.old.address)
+        self.assertEqual(code, 0, said)
 
     def test_it_stops_when_its_token_loses_a_permission(self):
         policy = self.old.make("policy", Name="import", Rules=SEES_ALL)
