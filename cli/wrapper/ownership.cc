@@ -27,7 +27,7 @@ api::ServiceDefinition wrapped_service(const WrapperOptions& options, std::strin
   api::ServiceDefinition service = options.service;
   api::CheckDefinition& check = service.check.emplace();
   check.check_id = fmt::format("{}{}:{}", wrapper_check_prefix, service.id, run);
-  check.name = "conclave run";
+  check.name = "conclave run " + service.name;  // Status changes are counted by this name.
   check.status = agent::status_text(agent::CheckStatus::critical);
   check.ttl = options.ttl;
   check.deregister_critical_service_after = options.deregister_after;

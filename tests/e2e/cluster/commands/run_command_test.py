@@ -155,6 +155,11 @@ class Run(unittest.TestCase):
         wait_until(lambda: (app.folder / "flaky").stat().st_size > 6)
         self.assertEqual((app.said("is critical"), self.states()), (False, [(app.port, "passing")]))
 
+    def test_status_changes_are_counted_for_each_service(self) -> None:
+        self.await_state(self.start(), "passing")
+        wait_until(lambda: f'{{check="conclave run {self.service}"}}'
+                   in self.server.get("/metrics").text())
+
     def test_the_stop_signal_begins_a_drain(self) -> None:
         app = self.start("-stop-signal=QUIT")
         self.await_state(app, "passing")
