@@ -132,7 +132,9 @@ std::string escape(std::string_view text, std::string_view also_plain) {
 std::string TokenFile::current() {
   const std::scoped_lock lock(mutex_);
   if (std::error_code error; !std::filesystem::is_regular_file(path_, error)) return last_;
-  if (auto token = read_token_file(path_); token && !token->empty()) last_ = std::move(*token);
+  std::string token = read_token_file(path_).value_or("");
+  const bool is_one_line = std::ranges::none_of(token, [](unsigned char c) { return c < ' '; });
+  if (!token.empty() && is_one_line) last_ = std::move(token);
   return last_;
 }
 

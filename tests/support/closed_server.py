@@ -6,6 +6,7 @@ with ClosedServer() as server:
 """
 
 import pathlib
+import time
 
 from server_process import ServerProcess
 
@@ -32,11 +33,17 @@ class ClosedServer(ServerProcess):
             raise AssertionError(f"no {what}: {answer.text()}")
         return answer.json()
 
-    def rotate(self, file: pathlib.Path) -> None:
-        """Replaces the token in the file with an equal one, and revokes the old one."""
+    def rotate(self, file: pathlib.Path, gap_s: float = 0) -> None:
+        """Replaces the token in the file with an equal one, and revokes the old one: afterwards,
+        or `gap_s` before."""
         old = self.get("/v1/acl/token/self", token=file.read_text()).json()
-        file.write_text(self.make("token", Policies=old["Policies"])["SecretID"])
+        new = self.make("token", Policies=old["Policies"])["SecretID"]
+        if not gap_s:
+            file.write_text(new)
         assert self.request("DELETE", f"/v1/acl/token/{old['AccessorID']}").status == 200
+        if gap_s:
+            time.sleep(gap_s)
+            file.write_text(new)
 
     def token(self, rules):
         """Creates a token with these rules and returns its secret."""

@@ -199,6 +199,9 @@ func (l *lease) check() error {
 func (l *lease) record(r reply) bool {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
+	if r.status == http.StatusForbidden && l.client.tokenFile != "" {
+		r.status = 0 // The file may get a new token in time.
+	}
 	switch r.status {
 	case http.StatusOK:
 		l.sent, l.renewalError = r.sent, ""

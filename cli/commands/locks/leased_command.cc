@@ -40,7 +40,10 @@ Result<RunOptions> read_run_options(const ParsedFlags& flags, const Terminal& te
 
 LeasedCommand::LeasedCommand(Terminal& terminal, const AgentClient& client,
                              const RunOptions& options)
-    : terminal_(terminal), options_(options), agent_(loop_, terminal, client) {
+    : terminal_(terminal),
+      options_(options),
+      agent_(loop_, terminal, client),
+      has_token_file_(!client.token_in_file().empty()) {
   agent_.keep_connection();
   signals_.add(std::array{SIGINT, SIGTERM, SIGHUP});
   signals_.add(options.forwarded);
@@ -197,6 +200,13 @@ Task<LeasedCommand::End> LeasedCommand::supervise() {
   co_return stopping_ ? End::stopped : End::by_itself;
 }
 
+bool LeasedCommand::may_pass(const Error& error) const {
+  const bool has_lease =
+      valid_until_ != unlimited_time && now() < valid_until_ && lost_because_.empty();
+  return is_transient(error) ||
+         (error.reason == Reason::token_not_found && has_token_file_ && has_lease);
+}
+
 Task<void> LeasedCommand::keep_renewing(Lease lease, std::uint64_t run) {
   for (Nanos pause{}; run == runs_ && lost_because_.empty(); pause = retry_pause) {
     const Nanos due = valid_until_ - lease.time + lease.time / 3;
@@ -213,7 +223,7 @@ Task<void> LeasedCommand::renew(const Lease* lease, std::uint64_t run) {
   if (renewed) {
     note_granted(*lease, asked_at);
     renewal_error_.clear();
-  } else if (is_transient(renewed.error())) {
+  } else if (may_pass(renewed.error())) {
     renewal_error_ = renewed.error().message;
   } else {
     lose(renewed.error().message);

@@ -105,13 +105,15 @@ class LeasedCommand {
   /// Tries once to release a lost lock after the command has exited. After a snapshot restore, the
   /// lock would otherwise block other clients until it expires.
   Task<void> give_up(std::string path, AgentTasks::Query query);
+  /// Like is_transient(). While the lease lasts, a revoked token may also be replaced in its file.
+  bool may_pass(const Error& error) const;
   /// Repeats `ask`, which returns a Task of a Result, after transient errors. The last attempt
   /// begins at about `until` (Clock::boot_now()).
   template <class Ask>
   std::invoke_result_t<Ask> persist(Ask ask, Nanos until) {
     for (;; co_await sleep_for(loop_, retry_pause)) {
       auto result = co_await ask();
-      if (result || !is_transient(result.error()) || now() >= until) co_return result;
+      if (result || !may_pass(result.error()) || now() >= until) co_return result;
     }
   }
 
@@ -152,6 +154,7 @@ class LeasedCommand {
   Terminal& terminal_;
   const RunOptions& options_;
   AgentTasks agent_;
+  const bool has_token_file_;
   Condition changed_{loop_};
   ChildCommand child_{loop_, changed_};
   SignalReceiver signals_{loop_};

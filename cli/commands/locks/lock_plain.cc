@@ -147,7 +147,7 @@ class PlainRun {
                                                   : wait_at_once_max;
     for (std::uint64_t index = 0; !is_over();) {
       auto attempt = co_await claim_->attempt(index, wait);
-      if (!attempt && is_transient(attempt.error())) {
+      if (!attempt && command_.may_pass(attempt.error())) {
         note_attempt(Acquisition::under_way, attempt.error().message);
         co_await sleep_for(loop(), query_retry_interval);
         attempt = co_await command_.persist([&] { return claim_->attempt(0, wait); },
@@ -177,7 +177,8 @@ class PlainRun {
       if (held && !*held) co_return command_.lose("another client released or deleted it");
       failures = held ? 0 : failures + 1;
       if (held) continue;
-      if (!is_transient(held.error()) || failures > options_.monitor_retries.value_or(failures))
+      if (!command_.may_pass(held.error()) ||
+          failures > options_.monitor_retries.value_or(failures))
         co_return command_.lose(held.error().message);
       index = 0;
       co_await sleep_for(loop(), query_retry_interval);

@@ -9,7 +9,7 @@ import unittest
 
 from closed_server import UNKNOWN_SECRET, ClosedServer
 from faulty_proxy import FaultyProxy, reply
-from holders import SOURCES, Holder, build
+from holders import COMMAND, SOURCES, Holder, build
 from server_process import binary, free_port, wait_until
 
 
@@ -77,6 +77,19 @@ class Options(unittest.TestCase):
                 holder.finish()
                 holder.expect("done")
                 self.assertEqual(self.server.get("/v1/lock/rotated").json()["Holders"], [])
+
+    def test_a_denied_renewal_waits_for_the_token_file(self) -> None:
+        file = self.folder / "late"
+        file.write_text(self.server.token('key_prefix "late-" { policy = "write" }'))
+        variables = {"CONSUL_HTTP_ADDR": self.server.address, "CONSUL_HTTP_TOKEN_FILE": str(file)}
+        clients = {self.folder / f"late-{one.name}": one for one in (*self.clients, COMMAND)}
+        holders = [self.enterContext(Holder(client, log, variables, name=log.name, ttl=45))
+                   for log, client in clients.items()]
+        wait_until(lambda: all("work" in log.read_text() for log in clients))
+        self.server.rotate(file, gap_s=16)  # Each renews within a third of the TTL.
+        for holder in holders:
+            holder.finish()
+            holder.expect("done")
 
     def test_addresses_have_the_forms_of_the_command(self) -> None:
         dead = f"127.0.0.1:{free_port()}"

@@ -298,6 +298,8 @@ class _Client:
         reply = self._send("PUT", f"/renew?fence={fence}")
         if reply.status == HTTPStatus.OK and reply.text != "true":
             return _Reply(0, f"the reply is not a renewal: {reply.text[:40]!r}", reply.sent)
+        if reply.status == HTTPStatus.FORBIDDEN and self._token_file:
+            return _Reply(0, reply.text, reply.sent)  # The file may get a new token in time.
         return reply
 
     def release(self, fence: int) -> _Reply:

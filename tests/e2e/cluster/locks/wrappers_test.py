@@ -297,7 +297,7 @@ class WithATokenFile(WrapperTest):
         self.new_token()
         job = self.begin(f"exec {line} {self.work}")
         self.worker()
-        self.server.rotate(self.folder / "token")
+        self.server.rotate(self.folder / "token", gap_s=0.3)
         self.assertTrue(self.is_held())
         self.finish()
         self.assertEqual((self.end(job), self.is_held()), ((0, ""), False))
@@ -313,7 +313,7 @@ class WithATokenFile(WrapperTest):
 
     def test_the_token_is_kept_if_the_file_has_no_other(self) -> None:
         for source, command in (("token", "rm token"), ("token", "truncate -s0 token"),
-                                ("<(cat token)", "true")):
+                                ("token", "sed -i 1ipartial token"), ("<(cat token)", "true")):
             self.new_token()
             self.assertEqual(self.shell(
                 f"conclave lock -fair -no-wait -token-file {source} kept -- {command}"), (0, ""))
