@@ -122,9 +122,8 @@ void Subscriptions::choose_reading(Name& name) const {
   for (std::size_t i = 0; i < name.readings.size(); ++i) {
     if (api::xds::has_match(name.watches[i]->instances, name.readings[i])) matches.push_back(i);
   }
-  const bool may_choose =
-      watches_->options().has_acl ? !name.chosen && matches.size() == 1 : !matches.empty();
-  if (may_choose) name.chosen = matches.front();
+  const bool is_settled = watches_->options().has_acl && name.chosen;
+  if (!is_settled && !matches.empty()) name.chosen = matches.front();
   name.is_ambiguous = std::ranges::any_of(matches, [&](std::size_t i) { return i != name.chosen; });
 }
 
@@ -144,7 +143,6 @@ const api::xds::Assignment* Subscriptions::assignment(const std::string& name) {
   }
   known.awaits_confirmation = false;
   if (std::exchange(known.changed_at, changed_at) != changed_at) choose_reading(known);
-  if (known.is_ambiguous && !known.chosen) return &withheld;
   const std::size_t chosen = known.chosen.value_or(0);
   const std::pair key(zone_, chosen);
   auto& cache = known.watches.front()->encoded;

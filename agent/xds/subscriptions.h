@@ -4,8 +4,7 @@
 /// all streams with the same token and zone. Loop thread only.
 ///
 /// A DNS name has one reading. A short name such as "a.b" has several, whose services may have
-/// different owners. With access control, a stream therefore takes a reading only while no other
-/// one matches, and keeps it.
+/// different owners. A stream takes the first that matches, and with access control keeps it.
 
 #include <cstddef>
 #include <map>

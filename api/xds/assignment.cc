@@ -16,27 +16,6 @@ struct MergedInstances {
 
 }  // namespace
 
-std::vector<Selector> selectors_of(std::string_view name) {
-  if (name.empty()) return {};
-  std::vector<Selector> selectors = {{.service = std::string(name)}};
-  std::string port_name;
-  if (const std::size_t colon = name.rfind(':');
-      colon != name.npos && colon > 0 && colon + 1 < name.size()) {
-    port_name = name.substr(colon + 1);
-    name = name.substr(0, colon);
-    selectors.push_back({.service = std::string(name), .port_name = port_name});
-  }
-  std::vector<std::size_t> dots;
-  for (std::size_t at = 1; at + 1 < name.size(); ++at) {
-    if (name[at] == '.') dots.push_back(at);
-  }
-  for (const std::size_t dot : std::span(dots).last(std::min(dots.size(), tag_splits_max))) {
-    selectors.push_back(
-        {std::string(name.substr(dot + 1)), std::string(name.substr(0, dot)), port_name});
-  }
-  return selectors;
-}
-
 bool has_match(std::span<const ServiceEntry> instances, const Selector& selector) {
   const Demand demand{Way::dns, selector.tag, selector.port_name};
   return std::ranges::any_of(instances, [&](const ServiceEntry& instance) {

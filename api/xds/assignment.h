@@ -11,26 +11,10 @@
 #include <vector>
 
 #include "api/model/catalog.h"
+#include "api/query/xds_names.h"
 #include "api/xds/resources.h"
 
 namespace conclave::api::xds {
-
-/// One way to read a resource's name.
-struct Selector {
-  std::string service;
-  std::string tag = {};         ///< "" = any.
-  std::string port_name = {};   ///< "" = the default port.
-  std::string zone = {};        ///< "" = the client's.
-  std::string datacenter = {};  ///< "" = this one.
-
-  friend bool operator==(const Selector&, const Selector&) = default;
-};
-
-/// A name with more dots is split only at its last ones, because each reading costs a query.
-inline constexpr std::size_t tag_splits_max = 3;
-
-/// The readings of a short name, `[tag.]service[:port]`, with the longest service first.
-std::vector<Selector> selectors_of(std::string_view name);
 
 /// Whether any of its service's instances, healthy or not, has the selector's tag and port.
 bool has_match(std::span<const ServiceEntry> instances, const Selector& selector);

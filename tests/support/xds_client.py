@@ -91,7 +91,7 @@ class AdsClient:
                 with self._lock:
                     self._requests.put(xds_wire.request(response.kind, self._names[response.kind],
                                                         answers=response, error=self.rejection))
-                self.responses.append(response)
+                    self.responses.append(response)
                 if response.kind == ENDPOINTS:
                     self._assignments.update(response.resources)
         self.details = self._call.details()

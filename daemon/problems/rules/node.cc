@@ -223,8 +223,8 @@ constexpr Rule node_table[] = {
      "xDS clients of {0} have rejected their latest update on {1}, and keep their old endpoints.",
      "That node logs each client's reason.", "journalctl -u {unit}"},
     {"xds_name_ambiguous", Severity::warning, Kind::node, each_node<xds_name_ambiguous>,
-     "xDS clients of {0} use a name that matches several services, on {1}. With access control, "
-     "new clients get no endpoints for it.",
+     "xDS clients of {0} use a name that matches several services, on {1}. New clients get the "
+     "service with the longest name.",
      "That node logs the name. Let the clients use a DNS name such as v2.web.service.consul, or "
      "rename the service whose name has a dot or a colon.",
      "journalctl -u {unit}"},

@@ -6,7 +6,9 @@
 #include <string_view>
 #include <utility>
 
+#include "api/query/xds_names.h"
 #include "base/core/assert.h"
+#include "base/core/printable.h"
 #include "base/core/text.h"
 #include "daemon/command/command.h"
 #include "daemon/request/authorization/permissions.h"
@@ -257,6 +259,7 @@ class CommandRules {
     if (service.service.empty() || owners.of_instance(id) == service.service) return {};
     CONCLAVE_TRY(api::check_name(grant_, Resource::service, service.service));
     CONCLAVE_TRY(check_spelling(service.service));
+    CONCLAVE_TRY(check_short_name(service.service));
     if (node == syncing_node_ && !owners.of_instance(id)) return {};
     return api::check_claim(grant_, owners, {service.service, id});
   }
@@ -277,6 +280,27 @@ class CommandRules {
       return !allowed && ++seen < compared_spellings_max;
     });
     return allowed;
+  }
+  /// A new service "v2.web" would get the xDS clients of the tag "v2" of "web". A prefix rule does
+  /// not allow that, whereas a rule for this very name is the operator's decision.
+  Result<void> check_short_name(const std::string& name) {
+    const bool is_by_prefix = grant_.allows(Resource::service, Level::write, name + '\x01');
+    if (!is_by_prefix) return {};
+    for (const api::xds::Selector& reading : api::xds::selectors_of(name)) {
+      std::optional<std::string> owner;
+      visit_instances(state(), reading.service, [&](const ServiceRef& ref) {
+        const auto other = find_service(state(), ref.node, ref.id);
+        if (other && api::xds::is_shadowed(*other, reading)) owner = other->service;
+        return !owner;
+      });
+      if (owner && reading.service == name) return {};  // The service is not new.
+      if (!owner || grant_.allows(Resource::service, Level::write, *owner)) continue;
+      return fail(ErrorCode::denied,
+                  "Permission denied: " + in_quotes(name) +
+                      " names a tag or port of another service; choose another name, or use a "
+                      "token that may write both services or only this name");
+    }
+    return {};
   }
 
   /// Requires write permission on the node or service that the check will belong to.

@@ -167,7 +167,7 @@ class Streams(unittest.TestCase):
                               for name in wanted}, wanted)
             self.assertFalse(client.endpoints("db.service.nowhere.consul"))
 
-    def test_another_service_cannot_redirect_a_short_name(self):
+    def test_an_open_stream_keeps_the_service_of_a_short_name(self):
         names = ["cart.pay", "pay:rpc", "bill.api"]
         self.register("pay", 1, Tags=["cart"], Ports=[{"Name": "rpc", "Port": 1, "Default": True}])
         self.register("bill.api", 1)
@@ -181,15 +181,40 @@ class Streams(unittest.TestCase):
         self.register("api", 66, Tags=["bill"])
         for node in self.nodes:
             self.expect(lambda at=node: self.metric(at, "conclave_xds_streams_ambiguous"), 3)
-            # A listener follows the assignments that are due.
-            late = self.client(node).subscribe(ENDPOINTS, names).subscribe(LISTENER, names)
-            eventually(lambda one=late: one.latest(LISTENER), "no listener")
-            self.assertIsNone(late.latest(ENDPOINTS))
+            late = self.client(node).subscribe(ENDPOINTS, names)
+            for name, port in zip(names, (66, 66, 1), strict=True):
+                self.expect_ports(late, name, [port])
         for instance in ("pay-1", "bill.api-1"):
             self.put("/v1/catalog/deregister", {"Node": "host", "ServiceID": instance})
         for (_, name), client in early.items():
             self.expect_ports(client, name, [])
             self.assertEqual(len(client.responses), 2)
+
+    def test_a_prefix_does_not_allow_taking_a_short_name(self):
+        def status(name, rules=('service_prefix "team"',)):
+            policy = self.put("/v1/acl/policy", {
+                "Name": f"writes-{time.monotonic_ns()}",
+                "Rules": " ".join(f'{rule} {{ policy = "write" }}' for rule in rules)})
+            token = self.put("/v1/acl/token", {"Policies": [{"ID": policy["ID"]}]})["SecretID"]
+            return self.server.put(f"/v1/catalog/register?token={token}", {
+                "Node": "host", "Address": "127.0.0.1", "SkipNodeUpdate": True,
+                "Service": {"ID": policy["ID"], "Service": name, "Port": 66}}).status
+
+        for port in (1, 2):  # A rolling deploy.
+            self.register("bank", port, Tags=["team", "v1.team2", "team3"],
+                          Ports=[{"Name": "rpc", "Port": port, "Default": True}])
+            if port == 2:
+                self.put("/v1/catalog/deregister", {"Node": "host", "ServiceID": "bank-1"})
+            for name in ("team.bank", "team.BANK", "team.bank:rpc", "team2.bank"):
+                self.assertEqual(status(name), 403, name)
+            client = self.client(self.server).subscribe(ENDPOINTS, ["team.bank"])
+            self.expect_ports(client, "team.bank", [port])
+        for name in ("team4.bank", "team.bank:other", "team.consul"):
+            self.assertEqual(status(name), 200, name)
+            self.expect_ports(self.client(self.server).subscribe(ENDPOINTS, [name]), name, [66])
+        self.assertEqual(status("team3.bank", ['service_prefix "team"', 'service "bank"']), 200)
+        self.assertEqual(status("team.bank", ['service "team.bank"']), 200)
+        self.assertEqual(status("team.bank"), 200)  # It exists now.
 
     def test_a_token_limits_what_a_stream_sees_until_its_revocation_ends_it(self):
         self.register("shop", 1)
