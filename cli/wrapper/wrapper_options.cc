@@ -148,7 +148,8 @@ std::vector<FlagSpec> wrapper_flags() {
       {"weight", false, "weight while the check passes [1]"},
       {"warning-weight", false, "weight while the check warns [1]"},
       {"ttl", false, "time without a heartbeat after which the instance is critical [15s]"},
-      {"deregister-after", false, "time after which a critical instance is removed; 0: never [5m]"},
+      {"deregister-after", false,
+       "time after which a critical instance is removed; 0: never [5m; 24h with panic mode]"},
       {"catalog-timeout", false,
        "longest wait for the maintenance to show [2s; 10s if -drain is given]"},
       {"drain", false, "time for clients to move away, before the process is signalled [5s]"},
@@ -179,7 +180,7 @@ Result<WrapperOptions> read_wrapper_options(const ParsedFlags& flags,
   CONCLAVE_TRY_ASSIGN(options.probe.failures_before_critical,
                       read_number(flags, "check-failures", 1, "3"));
   CONCLAVE_TRY_ASSIGN(options.ttl, read_duration(flags, "ttl", 15s, 1s));
-  CONCLAVE_TRY_ASSIGN(options.deregister_after, read_deregister_after(flags));
+  CONCLAVE_TRY_ASSIGN(options.deregister_after, read_deregister_after(flags, options.service));
   CONCLAVE_TRY_ASSIGN(options.catalog_timeout,
                       read_duration(flags, "catalog-timeout",
                                     flags.value("drain") ? 10s : default_catalog_timeout));

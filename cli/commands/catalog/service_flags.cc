@@ -7,6 +7,7 @@
 #include <chrono>
 
 #include "api/http/url.h"
+#include "api/query/routing.h"
 #include "base/core/host_port.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
@@ -131,8 +132,13 @@ Result<api::CheckDefinition> read_probe(const ParsedFlags& flags,
   return probe;
 }
 
-Result<Nanos> read_deregister_after(const ParsedFlags& flags) {
-  CONCLAVE_TRY_ASSIGN(const Nanos after, read_duration(flags, "deregister-after", 5min));
+Result<Nanos> read_deregister_after(const ParsedFlags& flags,
+                                    const api::ServiceDefinition& service) {
+  // Panic mode serves critical instances, so they must outlast an outage.
+  api::NodeService instance;
+  instance.meta = service.meta;
+  const Nanos otherwise = api::allows_panic(instance) ? 24h : 5min;
+  CONCLAVE_TRY_ASSIGN(const Nanos after, read_duration(flags, "deregister-after", otherwise));
   if (after == Nanos{} || after >= deregister_after_min) return after;
   return bad_flag("deregister-after", flags.text("deregister-after"),
                   "expected at least 1m, or 0 for never");
@@ -162,7 +168,8 @@ Result<std::optional<api::CheckDefinition>> read_agent_check(
     return std::nullopt;
   }
   if (flags.value("deregister-after")) {
-    CONCLAVE_TRY_ASSIGN(check.deregister_critical_service_after, read_deregister_after(flags));
+    CONCLAVE_TRY_ASSIGN(check.deregister_critical_service_after,
+                        read_deregister_after(flags, service));
   }
   return check;
 }

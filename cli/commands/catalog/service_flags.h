@@ -34,8 +34,9 @@ std::vector<FlagSpec> with_probe_flags(std::vector<FlagSpec> flags);
 Result<api::CheckDefinition> read_probe(const ParsedFlags& flags,
                                         const api::ServiceDefinition& service,
                                         const std::string& host);
-/// Five minutes without the flag; 0 = never.
-Result<Nanos> read_deregister_after(const ParsedFlags& flags);
+/// Five minutes without the flag, or a day with panic mode; 0 = never.
+Result<Nanos> read_deregister_after(const ParsedFlags& flags,
+                                    const api::ServiceDefinition& service);
 
 /// Returns the check that an agent is to run: a probe, or -ttl. nullopt if no flag asks for one.
 Result<std::optional<api::CheckDefinition>> read_agent_check(const ParsedFlags& flags,

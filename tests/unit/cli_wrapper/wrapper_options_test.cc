@@ -81,6 +81,9 @@ TEST(WrapperOptions, the_flags_say_how_to_stop) {
   EXPECT_EQ(given.stop_signal, SIGQUIT);
   EXPECT_EQ(options_of("").stop_signal, std::nullopt);
   EXPECT_EQ(options_of("-deregister-after 0").deregister_after, 0s);
+  EXPECT_EQ(options_of("-meta panic-mode=false").deregister_after, 5min);
+  EXPECT_EQ(options_of("-meta panic-mode=true").deregister_after, 24h);
+  EXPECT_EQ(options_of("-meta panic-mode=true -deregister-after 5m").deregister_after, 5min);
 }
 
 TEST(WrapperOptions, the_defaults_leave_a_process_three_of_a_containers_ten_seconds) {
