@@ -3,4 +3,4 @@ conclave_test(
   LABEL unit
   REAL_TIME
   SOURCES bodies_test.cc body_test.cc rpc_test.cc
-  DEPS api_rpc)
+  DEPS api_rpc tests_support_tls_server)

@@ -150,8 +150,8 @@ class Calls : public testing::Test {
   Loop loop{"rpc"};
   RpcIdentity client_self = node("client");
   RpcIdentity server_self = node("server");
-  std::shared_ptr<TlsKeyring> server_keys;
-  std::shared_ptr<TlsKeyring> client_keys;
+  NodeTls server_keys;
+  NodeTls client_keys;
   std::vector<std::string> met_by_server;
   std::vector<std::string> met_by_client;
   Gate gate{loop};

@@ -2,8 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include <list>
+
 #include "api/rpc/bodies.h"
 #include "base/net/connection.h"
+#include "tests/support/tls_server/authority.h"
 #include "tests/unit/api_rpc/calls_fixture.h"
 #include "tests/unit/base_net/reserved_port.h"
 
@@ -26,6 +29,33 @@ TEST_F(Calls, keep_code_reason_and_sentence_of_errors) {
             (Error{ErrorCode::no_leader, "No cluster leader", Reason::cut_off}));
   EXPECT_EQ(call("x", RpcMethod::snapshot_file).error(),
             (Error{ErrorCode::not_found, "method 9 is not supported here"}));
+}
+
+TEST_F(Calls, for_servers_are_denied_to_an_agent) {
+  const Authority ca;
+  std::list<TemporaryFile> files;
+  const auto certified_as = [&](const std::string& name) {
+    const Identity identity = ca.issue({.dns_names = {name}});
+    const auto& root = files.emplace_back(ca.certificate());
+    const auto& certificate = files.emplace_back(identity.certificate);
+    const auto& key = files.emplace_back(identity.key);
+    NodeTlsOptions strict{.tls = {.ca_file = root.path(),
+                                  .certificate_file = certificate.path(),
+                                  .key_file = key.path()}};
+    strict.verify_incoming = strict.verify_outgoing = true;
+    strict.server_name = "server.dc1.consul";
+    return NodeTls(nullptr, NodeCertificates::open(strict).value());
+  };
+  server_keys = certified_as("server.dc1.consul");
+  client_keys = certified_as("client.dc1.consul");
+  client_self.is_server = false;
+  start();
+  gate.open();
+  EXPECT_EQ(call("hello", RpcMethod::introduce), "hello");
+  for (const RpcMethod method : {RpcMethod::propose, RpcMethod::report_checks, repeat_probe}) {
+    EXPECT_EQ(call("", method),
+              fail(ErrorCode::denied, "the caller's certificate is not a server certificate"));
+  }
 }
 
 TEST_F(Calls, do_not_wait_for_each_other) {
