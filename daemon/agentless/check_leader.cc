@@ -207,6 +207,7 @@ void CheckLeader::adopt(const ReadRows& rows, const api::HealthCheck& row, bool 
                                      .version = *version,
                                      .ttl = check->ttl,
                                      .interval = check->interval,
+                                     .timeout = check->timeout,
                                      .deregister_after = check->deregister_critical_service_after,
                                      .output_max_size = check->output_max_size,
                                      .stored = {status, row.output}},
@@ -277,8 +278,9 @@ Task<Result<std::string>> CheckLeader::repeat_probe(std::string body) {
   auto check = definition_to_repeat(parts_.reader.open().rows(), call, options_);
   if (!check) co_return std::unexpected(check.error());
   agent::CheckResult result = co_await port_.run_once(std::move(*check));
-  co_return api::encode_record(
-      ProbeAnswer{std::string(agent::status_text(result.status)), std::move(result.output)});
+  co_return api::encode_record(ProbeAnswer{std::string(agent::status_text(result.status)),
+                                           std::move(result.output),
+                                           result.contact == agent::Contact::silence});
 }
 
 Beat CheckLeader::beat(const std::string& key, Heartbeat& heartbeat) {

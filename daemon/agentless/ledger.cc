@@ -20,6 +20,8 @@ constexpr Nanos held_recheck = std::chrono::seconds(5);
 constexpr Nanos silence_recheck = std::chrono::seconds(1);
 /// The longest that a silent check waits for others to fall silent too.
 constexpr Nanos silence_period_max = std::chrono::seconds(30);
+/// The least time that is allowed for a probe to end. It covers the default timeout.
+constexpr Nanos probe_time_min = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -58,8 +60,12 @@ void CheckLedger::observe(const std::string& key, agent::CheckResult result, Nan
   const auto found = entries_.find(key);
   if (found == entries_.end()) return;
   Entry& entry = found->second;
-  if (std::exchange(result.contact, agent::Contact::direct) == agent::Contact::silence)
+  const agent::Contact contact = std::exchange(result.contact, agent::Contact::direct);
+  const bool fails = result.status == CheckStatus::critical;
+  entry.is_confirmed = fails && contact == agent::Contact::other_server;
+  if (entry.is_confirmed || contact == agent::Contact::silence)
     return doubt(key, entry, std::move(result), now);
+  if (!fails) guards_of(entry).reached_at = now;
   note_contact(key, entry, now);
   accept(key, entry, std::move(result), now);
 }
@@ -81,15 +87,27 @@ void CheckLedger::doubt(const std::string& key, Entry& entry, agent::CheckResult
   judge_silence(key, entry, now);
 }
 
-void CheckLedger::judge_silence(const std::string& key, Entry& entry, Nanos now) {
+bool CheckLedger::keeps_status(const Entry& entry, Nanos now) {
   Guards& guards = guards_of(entry);
-  guards.statuses.look(guards.healthy, now);
+  guards.look(now);
+  const Nanos since = entry.silent_since.value_or(now);
+  if (!entry.is_healthy() || now - since >= status_hold_max) return false;
   // The extra time is for probes that start late.
   const Nanos period =
       std::min(std::max(entry.check.interval, entry.check.ttl), silence_period_max) +
       silence_recheck;
-  if (entry.is_healthy() && guards.statuses.holds(entry.silent_since.value_or(now), period, now))
-    return silences_.start(key, silence_recheck, now);
+  // A probe that is under way when the network returns must time out before the next one starts.
+  Nanos recovery = period;
+  if (entry.check.ttl == Nanos::zero())
+    recovery += std::clamp(entry.check.timeout, probe_time_min, silence_period_max);
+  if ((entry.is_confirmed ? guards.blackout : guards.statuses).has_tripped(recovery, now))
+    return true;
+  if (entry.is_confirmed && (guards.reached_at > since || now - since >= period)) return false;
+  return guards.statuses.holds(since, period, now);
+}
+
+void CheckLedger::judge_silence(const std::string& key, Entry& entry, Nanos now) {
+  if (keeps_status(entry, now)) return silences_.start(key, silence_recheck, now);
   silences_.end(key);
   auto result = std::exchange(entry.silence, std::nullopt);
   if (!result) return;
@@ -138,6 +156,7 @@ CheckLedger::Guards& CheckLedger::guards_of(const Entry& entry) {
 
 void CheckLedger::Guards::look(Nanos now) {
   statuses.look(healthy, now);
+  if (healthy.failing == healthy.watched) blackout.look(healthy, now);
   many.look(deregistering, now);
   if (checks.failing == checks.watched) all.look(checks, now);
 }

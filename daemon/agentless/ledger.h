@@ -30,6 +30,7 @@ struct TrackedCheck {
   std::uint64_t version = 0;  ///< definition_version()
   Nanos ttl{};                ///< Zero for a check that is probed.
   Nanos interval{};
+  Nanos timeout{};           ///< Zero = the default.
   Nanos deregister_after{};  ///< Zero = never.
   std::int64_t output_max_size = 0;
   agent::CheckResult stored = {};  ///< What the catalog shows.
@@ -55,7 +56,7 @@ class CheckLedger {
   const TrackedCheck* find(const std::string& key) const;
 
   /// Takes the result of a probe, or a heartbeat, which also renews the TTL. Silence must pass the
-  /// guard, like an expired TTL.
+  /// guard, like an expired TTL. A critical result of another server is confirmed silence.
   void observe(const std::string& key, agent::CheckResult result, Nanos now);
   /// The TTL check was registered again, with the status that the catalog now shows.
   void restart_ttl(const std::string& key, Nanos now);
@@ -80,6 +81,9 @@ class CheckLedger {
   struct Guards {
     FailureGuard::Tally healthy;
     FailureGuard statuses{{.hold_max = status_hold_max}};
+    /// Confirmed silence is held only if all are silent: then no server may have a route.
+    FailureGuard blackout{{.hold_max = status_hold_max}};
+    Nanos reached_at{};  ///< The time of the latest healthy result.
     /// The limit keeps a deployment that leaves its old instances from ending all deregistration.
     FailureGuard::Tally deregistering;
     FailureGuard many{
@@ -98,7 +102,8 @@ class CheckLedger {
     std::optional<agent::CheckResult> latest = {};
     std::optional<agent::CheckResult> silence = {};  ///< A result that the guard holds back.
     std::optional<Nanos> silent_since = {};
-    bool is_late = false;  ///< Half of its TTL has passed.
+    bool is_confirmed = false;  ///< Other servers have met the silence too.
+    bool is_late = false;       ///< Half of its TTL has passed.
     Share counted = {};
     Nanos deregister_at{};  ///< Valid while the check fails.
     bool is_failing = false;
@@ -126,6 +131,7 @@ class CheckLedger {
   void note_contact(const std::string& key, Entry& entry, Nanos now);
   void accept(const std::string& key, Entry& entry, agent::CheckResult result, Nanos now);
   void doubt(const std::string& key, Entry& entry, agent::CheckResult silence, Nanos now);
+  bool keeps_status(const Entry& entry, Nanos now);
   void judge_silence(const std::string& key, Entry& entry, Nanos now);
   void set_held(Entry& entry, bool is_held);
   void set_failing(const std::string& key, Entry& entry, bool is_failing, Nanos now);

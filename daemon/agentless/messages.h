@@ -78,10 +78,12 @@ struct ProbeCall {
 struct ProbeAnswer {
   std::string status;
   std::string output;
+  bool is_silence = false;
 
   static constexpr auto fields() {
     return api::FieldTable{api::field(1, "Status", &ProbeAnswer::status),
-                           api::field(2, "Output", &ProbeAnswer::output)};
+                           api::field(2, "Output", &ProbeAnswer::output),
+                           api::field(3, "Silence", &ProbeAnswer::is_silence)};
   }
 };
 

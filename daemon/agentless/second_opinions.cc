@@ -23,6 +23,11 @@ bool is_alive(const std::optional<agent::CheckResult>& result) {
   return result && result->status != agent::CheckStatus::critical;
 }
 
+/// Any answer of the target is better than silence.
+bool is_better(const agent::CheckResult& one, const std::optional<agent::CheckResult>& other) {
+  return !other || std::pair(one.status, one.contact) < std::pair(other->status, other->contact);
+}
+
 }  // namespace
 
 Task<std::optional<agent::CheckResult>> SecondOpinions::ask(std::string key, ProbeCall call,
@@ -43,7 +48,7 @@ Task<std::optional<agent::CheckResult>> SecondOpinions::ask(std::string key, Pro
   }
   if (!is_alive(result)) {
     auto other = co_await best_of(key, std::move(call), std::move(voters), timeout);
-    if (other) result = std::move(other);
+    if (other && is_better(*other, result)) result = std::move(other);
   }
   --under_way_;
   if (!is_alive(result)) forget(key);
@@ -61,8 +66,11 @@ Task<std::optional<agent::CheckResult>> SecondOpinions::best_of(std::string key,
   std::optional<agent::CheckResult> best;
   for (std::size_t i = 0; i < voters.size(); ++i) {
     const auto status = answers[i] ? agent::parse_status(answers[i]->status) : std::nullopt;
-    if (!status || (best && best->status <= *status)) continue;
-    best = {*status, std::move(answers[i]->output), agent::Contact::other_server};
+    if (!status) continue;
+    agent::CheckResult result{*status, std::move(answers[i]->output)};
+    if (is_alive(result) || answers[i]->is_silence) result.contact = agent::Contact::other_server;
+    if (!is_better(result, best)) continue;
+    best = std::move(result);
     if (is_alive(best)) witnesses_[key] = voters[i];
   }
   co_return best;

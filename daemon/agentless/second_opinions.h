@@ -22,6 +22,7 @@ class SecondOpinions {
 
   /// Returns the best result of `voters`, which are RPC addresses; nullopt if none has run the
   /// probe. `timeout` is the probe's. If too many are under way, it waits that long for its turn.
+  /// A critical result has Contact::other_server only if all of them met silence.
   Task<std::optional<agent::CheckResult>> ask(std::string key, ProbeCall call,
                                               std::vector<std::string> voters, Nanos timeout);
   /// The leader reaches the check's target again, or no longer probes it.

@@ -147,34 +147,49 @@ class Workload(AdviceCase):
         self.start(3, agentless={"services": True})
         instance = Instance(self)
         instance.is_cut = lambda server: server.known_leader() == server.rpc_address
-        for number in range(5):
+        for number in range(4):  # Too few for the guard.
             self.put("agent/service/register", {"Name": "shop", "ID": f"shop-{number}",
                                                 "Address": "127.0.0.1", "Check": instance.check})
-        self.await_statuses(["passing"] * 5)
+        self.await_statuses(["passing"] * 4)
         eventually(lambda: "probes_moved" in self.node.run("why", "shop").stdout, "why is silent")
         self.follow("probes_moved")
 
         # The cut has followed the leadership.
         for code, status in (500, "critical"), (429, "warning"):
             instance.status = code
-            self.await_statuses([status] * 5)
-        # A confirmed death does not wait for the guard, whose limit is beyond this test's patience.
+            self.await_statuses([status] * 4)
         instance.is_cut = lambda _: True
-        self.await_statuses(["critical"] * 5)
+        self.await_statuses(["critical"] * 4)
         self.ends("probes_moved")
+
+    def register_external(self, name: str, count: int, probe: dict[str, str]) -> None:
+        # One request, so that no check falls silent before the others exist.
+        check = {"Node": "db", "ServiceID": name, "Status": "passing",
+                 "Definition": {**probe, "Interval": "3s"}}
+        self.put("catalog/register", {
+            "Node": "db", "Address": "127.0.0.1", "NodeMeta": {"external-node": "true"},
+            "Service": {"Service": name},
+            "Checks": [{**check, "CheckID": f"{name}-{number}"} for number in range(count)]})
+
+    @follows("statuses_held")
+    def test_three_servers_keep_statuses_until_any_tcp_probe_passes(self) -> None:
+        self.start(3, agentless={"external_checks": True})
+        # A listener whose queue is full does not answer.
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=0)).getsockname()
+        self.enterContext(socket.create_connection(silent))
+        self.register_external("shop", 20, {"TCP": f"127.0.0.1:{silent[1]}", "Timeout": "1s"})
+        self.follow("statuses_held", shows="shop-")
+        # Confirmed deaths do not wait for the guard's limit, which is beyond this test's patience.
+        self.register_external("live", 1, {"TCP": f"127.0.0.1:{Instance(self).port}"})
+        self.await_statuses(["critical"] * 20)
+        self.ends("statuses_held")
 
     @follows("statuses_held")
     def test_a_single_server_keeps_statuses_until_it_gets_answers(self) -> None:
         self.start(agentless={"external_checks": True})
         instance = Instance(self)
         instance.is_cut = lambda _: True
-        # One request, so that no check falls silent before the others exist.
-        check = {"Node": "db", "ServiceID": "shop", "Status": "passing",
-                 "Definition": {**instance.check, "Interval": "3s"}}
-        self.put("catalog/register", {
-            "Node": "db", "Address": "127.0.0.1", "NodeMeta": {"external-node": "true"},
-            "Service": {"Service": "shop"},
-            "Checks": [{**check, "CheckID": f"shop-{number}"} for number in range(20)]})
+        self.register_external("shop", 20, instance.check)
         self.follow("statuses_held", shows="shop-")
         self.assertIn("statuses_held", self.node.run("why", "shop").stdout)
         instance.status, instance.is_cut = 500, lambda _: False

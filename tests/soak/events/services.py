@@ -127,6 +127,22 @@ def only_server_loses_services(run: Run, rnd: Random) -> None:
         last(run, "mass-failure")
 
 
+@event(EVERYTHING, graceful=True, unless="previous")
+def all_servers_lose_services(run: Run, rnd: Random) -> None:
+    """No server reaches any instance for a while, and the leader keeps all statuses."""
+    # No server could notice that an instance dies or returns meanwhile.
+    flapping, run.discovery.flapping = run.discovery.flapping, []
+    with running_fleet(run) as fleet:
+        run.discovery.await_verdicts()
+        with unreachable([*fleet.instances, *run.discovery.instances.values()],
+                         *run.cluster.servers):
+            last(run, "mass-failure")
+        run.cluster.wait(lambda: "statuses_held" not in str(
+            run.cluster.must("GET", "/v1/operator/problems").json()["Problems"]),
+            "the statuses stay held", "discovery")
+    run.discovery.flapping = flapping
+
+
 @event(EVERYTHING, graceful=True)
 def services_vanish(run: Run, rnd: Random) -> None:
     """The hosts of most instances fall silent for all servers. These instances must leave."""

@@ -269,10 +269,12 @@ TEST_F(Probes, tcp_is_critical_when_refused) {
   const CheckResult result = tcp(target.host_port());
   EXPECT_EQ(result.status, CheckStatus::critical);
   EXPECT_EQ(result.output, "dial tcp " + target.host_port() + ": connect: connection refused");
+  EXPECT_EQ(result.contact, Contact::direct);
 }
 
 TEST_F(Probes, tcp_names_an_address_without_port_and_a_name_that_does_not_exist) {
   EXPECT_EQ(tcp("localhost").output, "dial tcp: address localhost: missing port in address");
+  EXPECT_EQ(tcp("a..b:80").contact, Contact::silence);
   EXPECT_EQ(tcp("a..b:80").output, "dial tcp: lookup a..b: no such host");
 }
 

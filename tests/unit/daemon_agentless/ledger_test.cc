@@ -193,6 +193,7 @@ struct Outage {
     return instance < victims && time >= start && time < start + length;
   }
   bool is_mass() const {
+    if (contact == agent::Contact::other_server) return instances >= 5 && victims == instances;
     return contact == agent::Contact::silence && instances >= 5 &&
            (victims == instances || (victims >= 10 && victims * 10 > instances * 3));
   }
@@ -202,6 +203,8 @@ struct Outage {
   }
   bool must_fail(int instance, int time) const {
     int limit = period;
+    if (contact == agent::Contact::other_server && instances >= 5)
+      limit += is_mass() ? 120 : period;
     if (contact == agent::Contact::silence) {
       limit = ttl > 0 ? ttl : period;
       const bool are_few_late = ttl > 2 * period && victims * 10 <= instances * 3;
@@ -221,9 +224,9 @@ struct Outage {
   int period = draw(2, 10);
   int ttl = rng.chance(1, 2) ? 0 : draw(period + 1, 3 * period);
   int length = draw(40, 180);
-  agent::Contact contact = rng.chance(2, 3)   ? agent::Contact::silence
-                           : rng.chance(1, 2) ? agent::Contact::direct
-                                              : agent::Contact::other_server;
+  agent::Contact contact = rng.chance(1, 2)              ? agent::Contact::silence
+                           : ttl > 0 || rng.chance(1, 4) ? agent::Contact::direct
+                                                         : agent::Contact::other_server;
   std::vector<int> phases;
 };
 
@@ -274,7 +277,7 @@ TEST_F(GuardModel, only_mass_silence_keeps_statuses_from_the_first_failure_up_to
   EXPECT_GT(mass_failures, 30);
 }
 
-TEST_F(Ledger, an_answer_or_a_confirmation_ends_the_hold_of_its_check_at_once) {
+TEST_F(Ledger, an_answer_ends_the_hold_of_its_check_at_once) {
   add_probes(20);
   for (const auto& [id, check] : catalog)
     ledger.observe(id, {critical, "", agent::Contact::silence}, now);
@@ -282,8 +285,30 @@ TEST_F(Ledger, an_answer_or_a_confirmation_ends_the_hold_of_its_check_at_once) {
   ledger.observe("0", {critical, "500"}, now);
   ledger.observe("1", {critical, "timeout", agent::Contact::other_server}, now);
   ledger.forget("2");
-  EXPECT_EQ(pass(0s), 2);
-  EXPECT_EQ(ledger.held_statuses(now), 17U);
+  EXPECT_EQ(pass(0s), 1);
+  EXPECT_EQ(ledger.held_statuses(now), 18U);
+}
+
+TEST_F(Ledger, a_confirmed_death_waits_only_until_another_probe_passes) {
+  add_probes(5);
+  ledger.observe("0", {critical, "", agent::Contact::other_server}, now);
+  EXPECT_EQ(pass(2s), 0);
+  observe(1, 2, passing);
+  EXPECT_EQ(pass(1s), 1);
+  ledger.observe("1", {critical, "", agent::Contact::other_server}, now);
+  EXPECT_EQ(pass(0s), 1) << "four checks are not guarded";
+}
+
+TEST_F(Ledger, a_probe_gets_its_timeout_and_its_interval_to_recover) {
+  add_probes(6);
+  for (int i = 0; i < 6; ++i) {
+    const auto contact = i % 2 == 0 ? agent::Contact::silence : agent::Contact::other_server;
+    ledger.observe(std::to_string(i), {critical, "", contact}, now);
+  }
+  EXPECT_EQ(pass(1min), 0);
+  observe(0, 1, passing);
+  EXPECT_EQ(pass(20s), 0);
+  EXPECT_EQ(pass(2s), 5);
 }
 
 }  // namespace ledger_test
