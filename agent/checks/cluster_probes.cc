@@ -10,7 +10,10 @@ namespace {
 
 Task<CheckResult> probe_with_doubt(Probe probe, ClusterProbes::Doubt doubt) {
   CheckResult result = co_await probe();
-  if (result.contact != Contact::silence) co_return result;
+  const bool is_refusal = result.status == CheckStatus::critical &&
+                          !result.output.starts_with("HTTP ") &&
+                          result.output.contains("connection refused");
+  if (result.contact != Contact::silence && !is_refusal) co_return result;
   co_return co_await doubt(std::move(result));
 }
 

@@ -15,7 +15,7 @@ namespace conclave::agent {
 
 class ClusterProbes {
  public:
-  /// Gets a result that is silence, before the thresholds do, and returns the one that counts.
+  /// Gets silence or a refused connection before the thresholds do. Returns the result that counts.
   using Doubt = std::function<Task<CheckResult>(CheckResult)>;
 
   /// `checks` makes the probes, with this agent's TLS settings and limits.

@@ -14,6 +14,11 @@
 namespace conclave::api {
 
 inline constexpr std::string_view agentless_node = "agentless";
+/// Begins the output of a silent check while the mass-failure guard keeps its status.
+inline constexpr std::string_view held_output_prefix = "Status kept during a mass failure: ";
+/// These begin the check ID of `conclave run`, and the reason of its maintenance.
+inline constexpr std::string_view wrapper_check_prefix = "conclave-run:";
+inline constexpr std::string_view drain_reason_prefix = "The process is draining before it stops";
 /// Tells the cluster's own node from one that had the name before it was reserved.
 inline constexpr std::string_view agentless_node_id = "a6e471e5-5000-4000-8000-000000000000";
 

@@ -5,13 +5,11 @@
 #include <algorithm>
 
 #include "agent/rules/status.h"
+#include "api/model/agentless.h"
 #include "base/core/text.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view wrapper_check_prefix = "conclave-run:";
-constexpr std::string_view drain_reason_prefix = "The process is draining before it stops";
 
 std::string_view run_of(std::string_view check_id) {
   return check_id.substr(check_id.rfind(':') + 1);
@@ -26,7 +24,7 @@ std::string name_of_run(Nanos began, std::string_view random) {
 api::ServiceDefinition wrapped_service(const WrapperOptions& options, std::string_view run) {
   api::ServiceDefinition service = options.service;
   api::CheckDefinition& check = service.check.emplace();
-  check.check_id = fmt::format("{}{}:{}", wrapper_check_prefix, service.id, run);
+  check.check_id = fmt::format("{}{}:{}", api::wrapper_check_prefix, service.id, run);
   check.name = "conclave run " + service.name;  // Status changes are counted by this name.
   check.status = agent::status_text(agent::CheckStatus::critical);
   check.ttl = options.ttl;
@@ -35,7 +33,7 @@ api::ServiceDefinition wrapped_service(const WrapperOptions& options, std::strin
 }
 
 std::string drain_reason(std::string_view check_id) {
-  return fmt::format("{} ({}).", drain_reason_prefix, check_id);
+  return fmt::format("{} ({}).", api::drain_reason_prefix, check_id);
 }
 
 Ownership ownership_of(std::span<const api::HealthCheck> checks, std::string_view check_id) {
@@ -45,8 +43,8 @@ Ownership ownership_of(std::span<const api::HealthCheck> checks, std::string_vie
       found.owner = Owner::this_wrapper;
     } else if (check.check_id.starts_with(agent::service_maintenance_prefix)) {
       found.has_our_maintenance = check.notes == drain_reason(check_id);
-      found.has_operator_maintenance = !check.notes.starts_with(drain_reason_prefix);
-    } else if (check.check_id.starts_with(wrapper_check_prefix) &&
+      found.has_operator_maintenance = !check.notes.starts_with(api::drain_reason_prefix);
+    } else if (check.check_id.starts_with(api::wrapper_check_prefix) &&
                found.owner == Owner::no_wrapper && run_of(check.check_id) > run_of(check_id)) {
       found.owner = Owner::other_wrapper;
     }

@@ -4,11 +4,14 @@
 #include <utility>
 #include <vector>
 
+#include "api/http/probe_target.h"
 #include "api/model/record.h"
 #include "api/rpc/lasting_calls.h"
 #include "base/core/printable.h"
 #include "base/core/reason_text.h"
 #include "base/core/text.h"
+#include "base/net/names.h"
+#include "base/run/clock.h"
 #include "base/run/log.h"
 #include "base/run/random.h"
 #include "base/run/stall_meter.h"
@@ -28,6 +31,8 @@ namespace {
 constexpr Nanos timer_period = std::chrono::milliseconds(200);
 /// How long a heartbeat waits for its status to be written. It has renewed its TTL in any case.
 constexpr Nanos status_wait_max = std::chrono::seconds(2);
+/// A refusal usually means a death, whose report must not wait long for a voter that hangs.
+constexpr Nanos refusal_doubt_max = std::chrono::seconds(1);
 // One turn of the loop reads at most this much of the checks.
 constexpr std::size_t scanned_rows_max = 128;
 constexpr std::size_t scanned_bytes_max = 512 << 10;
@@ -55,6 +60,24 @@ Result<api::CheckDefinition> definition_to_repeat(const ReadRows& rows, const Pr
       definition_version(rows, *row) != call.version)
     return fail(ErrorCode::not_found, "this server does not run that check");
   return definition_to_run(rows, *row, is_own);
+}
+
+/// Returns the voters to which `target` means the same host as to this server.
+Task<std::vector<std::string>> sharing_target(Loop* loop, std::optional<HostPort> target,
+                                              std::vector<std::string> voters) {
+  const auto is_own = [](const auto& address) {
+    return address.is_loopback() || address.is_unspecified() ||
+           address.to_string().starts_with("::ffff:127.");
+  };
+  if (target) {
+    const auto found = co_await conclave::look_up(*loop, target->host,
+                                                  system_clock().boot_now() + refusal_doubt_max);
+    if (found && std::ranges::none_of(*found, is_own)) co_return voters;
+  }
+  std::erase_if(voters, [](const std::string& voter) {
+    return !voter.starts_with("127.") && !voter.starts_with("[::1]");
+  });
+  co_return voters;
 }
 
 }  // namespace
@@ -264,13 +287,26 @@ void CheckLeader::take_result(const std::string& key, std::uint64_t version,
 }
 
 Task<agent::CheckResult> CheckLeader::doubt(std::string key, std::uint64_t version, Nanos timeout,
-                                            agent::CheckResult silence) {
+                                            agent::CheckResult own) {
   const TrackedCheck* check = ledger_.find(key);
-  if (check == nullptr || check->version != version) co_return silence;
+  if (check == nullptr || check->version != version) co_return own;
   ProbeCall call{check->node, check->id, version};
-  const auto opinion = co_await opinions_.ask(key, std::move(call), port_.other_voters(), timeout);
+  std::vector<std::string> voters = port_.other_voters();
+  const bool is_refusal = own.contact != agent::Contact::silence;
+  if (is_refusal) {
+    if (!opinions_.has_moved(key)) {
+      if (voters.empty() || check->stored.status == agent::CheckStatus::critical) co_return own;
+      timeout = std::min(timeout, refusal_doubt_max);
+    }
+    const auto probe = definition_to_repeat(parts_.reader.open().rows(), call, options_);
+    if (!probe) co_return own;
+    voters =
+        co_await sharing_target(&parts_.jobs.loop(), api::probe_target(*probe), std::move(voters));
+  }
+  const auto opinion = co_await opinions_.ask(key, std::move(call), std::move(voters), timeout);
   if (!probed_.contains(key)) opinions_.forget(key);
-  co_return opinion.value_or(std::move(silence));
+  if (!opinion || (is_refusal && opinion->status == agent::CheckStatus::critical)) co_return own;
+  co_return *opinion;
 }
 
 Task<Result<std::string>> CheckLeader::repeat_probe(std::string body) {

@@ -60,9 +60,9 @@ class CheckLeader {
   void reconfigure(const LeaderOptions& options);
 
   void take_result(const std::string& key, std::uint64_t version, agent::CheckResult result);
-  /// Returns what other servers find for a probe that has met `silence`, or else that result.
+  /// Returns what other servers find after silence or a refused connection, or else `own`.
   Task<agent::CheckResult> doubt(std::string key, std::uint64_t version, Nanos timeout,
-                                 agent::CheckResult silence);
+                                 agent::CheckResult own);
   /// Returns when the catalog shows the new statuses, or after two seconds. Fails with
   /// ErrorCode::no_leader unless this server leads.
   Task<Result<HeartbeatAnswers>> take_heartbeats(HeartbeatCall call);

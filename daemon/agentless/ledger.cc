@@ -6,6 +6,7 @@
 #include "agent/rules/first_result.h"
 #include "agent/rules/output.h"
 #include "agent/rules/sync_timing.h"
+#include "api/model/agentless.h"
 
 namespace conclave::daemon::agentless {
 namespace {
@@ -107,7 +108,14 @@ bool CheckLedger::keeps_status(const Entry& entry, Nanos now) {
 }
 
 void CheckLedger::judge_silence(const std::string& key, Entry& entry, Nanos now) {
-  if (keeps_status(entry, now)) return silences_.start(key, silence_recheck, now);
+  if (keeps_status(entry, now)) {
+    if (entry.silence && guards_of(entry).statuses.has_tripped(silence_period_max, now)) {
+      entry.latest = {entry.latest.value_or(entry.check.stored).status,
+                      std::string(api::held_output_prefix) + entry.silence->output};
+      review(key, entry, now);
+    }
+    return silences_.start(key, silence_recheck, now);
+  }
   silences_.end(key);
   auto result = std::exchange(entry.silence, std::nullopt);
   if (!result) return;
@@ -204,7 +212,9 @@ void CheckLedger::review(const std::string& key, Entry& entry, Nanos now) {
   if (!entry.latest || *entry.latest == stored) {
     if (std::exchange(entry.is_output_deferred, false)) outputs_.end(key);
     entry.is_output_due = false;
-  } else if (update_interval_ == Nanos::zero()) {
+  } else if (update_interval_ == Nanos::zero() ||
+             stored.output.starts_with(api::held_output_prefix) !=
+                 entry.latest->output.starts_with(api::held_output_prefix)) {
     entry.is_output_due = true;
   } else if (!entry.needs_write() && !std::exchange(entry.is_output_deferred, true)) {
     outputs_.start(key, agent::output_delay(update_interval_, rng_.next()), now);
@@ -217,6 +227,7 @@ void CheckLedger::expire_ttl(const std::string& key, Nanos now) {
   Entry& entry = entries_.at(key);
   std::string last = entry.latest.value_or(entry.check.stored).output;
   // An earlier leader may have found it expired.
+  if (last.starts_with(api::held_output_prefix)) last.erase(0, api::held_output_prefix.size());
   if (!last.starts_with(agent::ttl_expired_output(""))) last = agent::ttl_expired_output(last);
   doubt(key, entry, {CheckStatus::critical, std::move(last)}, now);
 }

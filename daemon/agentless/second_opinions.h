@@ -1,8 +1,8 @@
 #pragma once
 
-/// Has the other voters repeat a probe that met silence at the leader, and takes their result. So
-/// the work moves and the leadership stays, which also holds up if no server reaches all instances,
-/// or if the fault follows the leadership. Main thread.
+/// Has the other voters repeat a probe that did not get through from the leader, and takes their
+/// result. So the work moves and the leadership stays, which also holds up if no server reaches all
+/// instances, or if the fault follows the leadership. Main thread.
 
 #include <cstddef>
 #include <map>
@@ -27,6 +27,7 @@ class SecondOpinions {
                                               std::vector<std::string> voters, Nanos timeout);
   /// The leader reaches the check's target again, or no longer probes it.
   void forget(const std::string& key) { witnesses_.erase(key); }
+  bool has_moved(const std::string& key) const { return witnesses_.contains(key); }
   /// The number of checks that pass only at another server.
   std::size_t moved() const { return witnesses_.size(); }
 

@@ -71,16 +71,18 @@ Task<bool> is_client_at(Access access, std::string host) {
   });
 }
 
-/// An ID in maintenance moves with its maintenance.
+/// `conclave run` takes an ID in maintenance over without replacing its checks.
 bool is_in_use(Access access, const api::NodeService& holder) {
-  if (stored_check(*access.context, agent::maintenance_id(holder.id))) return false;
+  const bool in_maintenance =
+      stored_check(*access.context, agent::maintenance_id(holder.id)).has_value();
   const ReadSnapshot state = whole_state(*access.context);
   bool is_live = false;
-  visit_service_checks(state.rows(), api::agentless_node, holder.id,
-                       [&](const api::HealthCheck& check) {
-                         is_live = definition_version(state.rows(), check) && !finds_nothing(check);
-                         return !is_live;
-                       });
+  visit_service_checks(
+      state.rows(), api::agentless_node, holder.id, [&](const api::HealthCheck& check) {
+        is_live = definition_version(state.rows(), check) && !finds_nothing(check) &&
+                  !(in_maintenance && check.check_id.starts_with(api::wrapper_check_prefix));
+        return !is_live;
+      });
   return is_live;
 }
 

@@ -49,6 +49,14 @@ class Ledger : public testing::Test {
       if (now >= end) return count;
     }
   }
+  /// Each check is written once, with its old status and the reason.
+  void expect_all_held(Nanos time) {
+    EXPECT_EQ(pass(time), std::ssize(catalog));
+    for (const auto& [id, check] : catalog) {
+      EXPECT_EQ(check.stored.status, passing) << id;
+      EXPECT_TRUE(check.stored.output.starts_with("Status kept")) << id;
+    }
+  }
 
   CheckLedger ledger{Rng(1)};
   std::map<std::string, TrackedCheck> catalog;
@@ -281,7 +289,7 @@ TEST_F(Ledger, an_answer_ends_the_hold_of_its_check_at_once) {
   add_probes(20);
   for (const auto& [id, check] : catalog)
     ledger.observe(id, {critical, "", agent::Contact::silence}, now);
-  EXPECT_EQ(pass(1min), 0);
+  expect_all_held(1min);
   ledger.observe("0", {critical, "500"}, now);
   ledger.observe("1", {critical, "timeout", agent::Contact::other_server}, now);
   ledger.forget("2");
@@ -305,9 +313,10 @@ TEST_F(Ledger, a_probe_gets_its_timeout_and_its_interval_to_recover) {
     const auto contact = i % 2 == 0 ? agent::Contact::silence : agent::Contact::other_server;
     ledger.observe(std::to_string(i), {critical, "", contact}, now);
   }
-  EXPECT_EQ(pass(1min), 0);
+  expect_all_held(1min);
   observe(0, 1, passing);
-  EXPECT_EQ(pass(20s), 0);
+  EXPECT_EQ(pass(20s), 1);
+  EXPECT_EQ(catalog["0"].stored.output, "");
   EXPECT_EQ(pass(2s), 5);
 }
 
