@@ -4,6 +4,9 @@
 #include <cstddef>
 #include <utility>
 
+#include "base/core/similar.h"
+#include "base/core/text.h"
+
 namespace conclave::api {
 
 void warn_of_unusable_name(std::string_view service, FieldWarnings& warnings) {
@@ -27,6 +30,14 @@ void warn_of_unusable_endpoint(std::string_view address, std::int64_t port,
     add_warning(warnings, "Port is not between 0 and 65535: no client can connect to it");
 }
 
+void warn_of_unusable_meta(std::string_view key, std::string_view value, FieldWarnings& warnings) {
+  constexpr std::string_view meant = "panic-mode";
+  if (key.size() > meant.size() + 2 || equal_ignoring_case(value, "false")) return;
+  if (key == meant ? !equal_ignoring_case(value, "true")
+                   : edit_distance(to_lower_ascii(key), meant) <= 2)
+    add_warning(warnings, "Meta does not turn panic mode on: write exactly panic-mode=true");
+}
+
 void warn_of_unusable_fields(const JsonValue* definition, FieldWarnings& warnings) {
   if (definition == nullptr) return;
   const auto text = [&](std::string_view field) -> std::string_view {
@@ -36,6 +47,12 @@ void warn_of_unusable_fields(const JsonValue* definition, FieldWarnings& warning
   };
   // The agent and the catalog have different fields for the name.
   for (const char* field : {"Name", "Service"}) warn_of_unusable_name(text(field), warnings);
+  if (const JsonValue* meta = definition->find("Meta");
+      meta != nullptr && meta->if_object() != nullptr) {
+    for (const auto& [key, value] : *meta->if_object()) {
+      if (value.if_string() != nullptr) warn_of_unusable_meta(key, *value.if_string(), warnings);
+    }
+  }
   double port = 0;
   if (const JsonValue* value = definition->find("Port");
       value == nullptr || !value->to_double(port))

@@ -13,8 +13,10 @@ namespace conclave::api {
 void warn_of_unusable_name(std::string_view service, FieldWarnings& warnings);
 void warn_of_unusable_endpoint(std::string_view address, std::int64_t port,
                                FieldWarnings& warnings);
+/// Warns of an entry of a service's Meta that looks like panic mode, but has no effect.
+void warn_of_unusable_meta(std::string_view key, std::string_view value, FieldWarnings& warnings);
 
-/// Applies both functions to a service or a node of a request. nullptr has no fields.
+/// Applies these functions to a service or a node of a request. nullptr has no fields.
 void warn_of_unusable_fields(const JsonValue* definition, FieldWarnings& warnings);
 
 }  // namespace conclave::api

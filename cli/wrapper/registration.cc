@@ -13,6 +13,7 @@
 #include "base/core/assert.h"
 #include "base/run/clock.h"
 #include "base/run/sleep.h"
+#include "cli/commands/catalog/service_flags.h"
 #include "cli/wrapper/own_address.h"
 
 namespace conclave::cli {
@@ -189,6 +190,7 @@ Task<Result<void>> Registration::send_registration(bool replaces_checks) {
   failure_.reset();
   say_(fmt::format("Registered {}{}{}.", service.id, service.address.empty() ? "" : " at ",
                    service.address));
+  for (const std::string& warning : service_flags::meta_warnings(service)) say_(warning);
   co_return Result<void>();
 }
 

@@ -152,7 +152,9 @@ std::vector<FlagSpec> wrapper_flags() {
        "time after which a critical instance is removed; 0: never [5m; 24h with panic mode]"},
       {"catalog-timeout", false,
        "longest wait for the maintenance to show [2s; 10s if -drain is given]"},
-      {"drain", false, "time for clients to move away, before the process is signalled [5s]"},
+      {"drain", false,
+       "time for clients to move away, before the process is signalled; clients that poll, as "
+       "Traefik does by default, need longer [5s]"},
       {"stop-signal", false, "signal that stops the process [the one received, TERM or INT]"},
       {"grace", false, "time between the stop signal and SIGKILL [30s]"},
   });

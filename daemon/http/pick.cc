@@ -12,6 +12,7 @@
 #include "api/http/target.h"
 #include "api/query/routing.h"
 #include "base/core/host_port.h"
+#include "daemon/http/forwarding.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/pick_choice.h"
 #include "daemon/http/read.h"
@@ -213,6 +214,12 @@ Task<api::Response> pick::instance(ServerContext* context, Requester requester,
   if (!options) co_return api::error_response(options.error());
   // A pick never blocks.
   auto barrier = co_await await_barrier_of(context, &requester, &request, std::move(*options));
+  // An agent needs the plain text, on which it tries another server.
+  const bool is_direct = near_agent(requester) == context->settings->node_name &&
+                         request.header(forwarded_mark).empty();
+  if (!barrier && barrier.error().code == ErrorCode::no_leader && is_direct &&
+      !request.parameter("stale"))
+    barrier.error().message += ": add ?stale to pick from the last known instances";
   if (!barrier) co_return api::error_response(barrier.error());
   std::string body;
   const auto choose = [&](const PermittedRows& rows) {

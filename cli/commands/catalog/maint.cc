@@ -1,7 +1,9 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 
+#include "api/model/agentless.h"
 #include "api/model/catalog.h"
 #include "base/core/printable.h"
 #include "cli/commands/command.h"
@@ -41,6 +43,13 @@ Result<int> list_maintenance(Terminal& terminal, const AgentClient& client,
   return exit_ok;
 }
 
+bool has_agentless_checks(const AgentClient& client) {
+  const auto checks = client.get<std::map<std::string, api::HealthCheck>>("/v1/agent/checks");
+  return checks && std::ranges::any_of(*checks, [](const auto& one) {
+           return one.second.node == api::agentless_node;
+         });
+}
+
 Result<int> change(Terminal& terminal, const AgentClient& client, const ParsedFlags& flags) {
   const bool enable = flags.is_on("enable");
   const std::string service = flags.text("service");
@@ -50,6 +59,10 @@ Result<int> change(Terminal& terminal, const AgentClient& client, const ParsedFl
                                ? "/v1/agent/maintenance"
                                : "/v1/agent/service/maintenance/" + escape_path(service);
   const std::string_view what = service.empty() ? "node" : "service";
+  if (enable && service.empty() && has_agentless_checks(client)) {
+    terminal.err << "Warning: this affects only the server's own node. Services without an agent "
+                    "keep their traffic; take each out with -service ID.\n";
+  }
   const auto done = client.expect_ok("PUT", path, std::move(query));
   if (!done) {
     return fail(fmt::format("Error {} {} maintenance", enable ? "enabling" : "disabling", what),

@@ -8,6 +8,7 @@
 
 #include "api/http/url.h"
 #include "api/query/routing.h"
+#include "api/rest/unusable_fields.h"
 #include "base/core/host_port.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
@@ -172,6 +173,12 @@ Result<std::optional<api::CheckDefinition>> read_agent_check(
                         read_deregister_after(flags, service));
   }
   return check;
+}
+
+std::vector<std::string> meta_warnings(const api::ServiceDefinition& service) {
+  api::FieldWarnings warnings;
+  for (const auto& [key, value] : service.meta) api::warn_of_unusable_meta(key, value, warnings);
+  return {warnings.begin(), warnings.end()};
 }
 
 }  // namespace conclave::cli::service_flags

@@ -42,4 +42,7 @@ Result<Nanos> read_deregister_after(const ParsedFlags& flags,
 Result<std::optional<api::CheckDefinition>> read_agent_check(const ParsedFlags& flags,
                                                              const api::ServiceDefinition& service);
 
+/// Warns of -meta entries that look like a setting, but have no effect.
+std::vector<std::string> meta_warnings(const api::ServiceDefinition& service);
+
 }  // namespace conclave::cli::service_flags

@@ -2,6 +2,7 @@
 
 /// Recent changes from /v1/stream, as `why` and `top` use them.
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,12 +18,18 @@ struct ChangedObject {
   std::string name;      ///< Set for checks only.
   std::string status;    ///< Set for checks only.
   std::string session;   ///< The session that holds the key.
+  std::string service_id;
+  std::uint64_t create_index = 0;
 
   static constexpr auto fields() {
     using C = ChangedObject;
-    return api::FieldTable{api::field(0, "Node", &C::node), api::field(0, "CheckID", &C::check_id),
-                           api::field(0, "Name", &C::name), api::field(0, "Status", &C::status),
-                           api::field(0, "Session", &C::session)};
+    return api::FieldTable{api::field(0, "Node", &C::node),
+                           api::field(0, "CheckID", &C::check_id),
+                           api::field(0, "Name", &C::name),
+                           api::field(0, "Status", &C::status),
+                           api::field(0, "Session", &C::session),
+                           api::field(0, "ServiceID", &C::service_id),
+                           api::field(0, "CreateIndex", &C::create_index)};
   }
 };
 

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "api/model/agentless.h"
@@ -29,6 +30,10 @@ constexpr std::size_t explained_output_max = 240;
 constexpr std::size_t explained_events_max = 5;
 
 bool fails(const api::HealthCheck& check) { return check.status != "passing"; }
+
+bool is_held(const api::HealthCheck& check) {
+  return check.output.starts_with(api::held_output_prefix);
+}
 
 bool is_critical(const api::ServiceEntry& instance) {
   return api::health_of(instance.checks) >= api::Health::critical;
@@ -67,11 +72,12 @@ std::string since(const HistoryEvent* event, const WhyContext& context) {
 
 /// Returns the events that changed the status of a check.
 std::vector<const HistoryEvent*> status_changes(const WhyContext& context) {
-  std::map<std::pair<std::string, std::string>, std::string> statuses;
+  std::map<std::tuple<std::string, std::string, std::uint64_t>, std::string> statuses;
   std::vector<const HistoryEvent*> changes;
   for (const HistoryEvent& event : context.events) {
     if (event.kind != "check" || event.change != "set") continue;
-    std::string& status = statuses[{event.object.node, event.object.check_id}];
+    std::string& status =
+        statuses[{event.object.node, event.object.check_id, event.object.create_index}];
     if (std::exchange(status, event.object.status) != event.object.status) {
       changes.push_back(&event);
     }
@@ -98,8 +104,9 @@ std::string describe_status_changes(const WhyContext& context) {
   for (std::size_t n = first; n < changes.size(); ++n) {
     const ChangedObject& object = changes[n]->object;
     text +=
-        fmt::format("{}\"{}\" on {} turned {} {}", n == first ? "" : "; ",
+        fmt::format("{}\"{}\"{} on {} turned {} {}", n == first ? "" : "; ",
                     printable(object.name.empty() ? object.check_id : object.name),
+                    object.service_id.empty() ? "" : " of " + printable(object.service_id),
                     printable(object.node), printable(object.status), ago(*changes[n], context));
   }
   return text.empty() ? "" : fmt::format(" Recent changes: {}.", text);
@@ -113,6 +120,8 @@ std::string explain_check(const api::HealthCheck& check, const std::string& whos
     return fmt::format("The agent on {} is unreachable{}.", printable(check.node), when);
   }
   const bool is_for_service = check.check_id.starts_with(service_maintenance);
+  if (is_for_service && check.notes.starts_with(api::drain_reason_prefix))
+    return fmt::format("{} is draining{}: `conclave run` is stopping its process.", whose, when);
   if (is_for_service || check.check_id == node_maintenance) {
     const std::string command =
         is_for_service ? " -service=" + shell_word(check.service_id) : std::string();
@@ -169,7 +178,10 @@ class Checks {
 std::string why_service(const std::vector<api::ServiceEntry>& instances,
                         const WhyContext& context) {
   Checks checks(context);
+  std::vector<std::string> silent;
   for (const api::ServiceEntry& instance : instances) {
+    if (!is_critical(instance) && std::ranges::any_of(instance.checks, is_held))
+      silent.push_back(instance.service.id);
     const std::string whole_node = printable(instance.node.node);
     for (const api::HealthCheck& check : instance.checks) {
       checks.add(check, check.service_id.empty() ? whole_node : place_of(instance));
@@ -179,6 +191,11 @@ std::string why_service(const std::vector<api::ServiceEntry>& instances,
   const auto all = instances.size();
   const auto bad = static_cast<std::size_t>(std::ranges::count_if(instances, is_critical));
   const std::string failures = checks.text() + explain_traffic(instances);
+  if (!silent.empty()) {
+    return fmt::format(
+        "Service {} has {}. Traffic still goes to {} that fell silent and may be dead: {}.{}", name,
+        counted(all, "instance"), silent.size(), printable(in_words(silent, 10)), failures);
+  }
   if (all == 1) {
     return fmt::format("Service {} has one instance, {}, which {}.{}", name,
                        place_of(instances.front()), bad == 0 ? "is healthy" : "is failing",

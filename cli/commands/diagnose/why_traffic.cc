@@ -51,6 +51,7 @@ std::string explain_unusable(const std::vector<api::ServiceEntry>& instances) {
     api::warn_of_unusable_name(service.service, warnings);
     api::warn_of_unusable_endpoint(
         service.address.empty() ? instance.node.address : service.address, service.port, warnings);
+    for (const auto& [key, value] : service.meta) api::warn_of_unusable_meta(key, value, warnings);
     for (const std::string& warning : warnings) places[warning].push_back(place_of(instance));
   }
   std::string text;

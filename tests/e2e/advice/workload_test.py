@@ -192,6 +192,7 @@ class Workload(AdviceCase):
         self.register_external("shop", 20, instance.check)
         self.follow("statuses_held", shows="shop-")
         self.assertIn("statuses_held", self.node.run("why", "shop").stdout)
+        eventually(lambda: "may be dead: shop" in self.node.run("why", "shop").stdout, "not named")
         instance.status, instance.is_cut = 500, lambda _: False
         self.await_statuses(["critical"] * 20)
         self.ends("statuses_held")

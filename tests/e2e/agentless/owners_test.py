@@ -270,6 +270,25 @@ class OneOwner(Case):
             list(pool.map(self.join, sources, sources))
         self.serves(*sources)
 
+    def test_maintenance_of_a_replica_or_a_server_leaves_other_replicas_alone(self) -> None:
+        old, new = "127.0.0.2", "127.0.0.3"
+        self.join(old, old)
+        self.put_from(old, "service/maintenance/orders?enable=true")
+        self.join(new, new)
+        self.serves(new)
+        self.assertIn("-service ID", self.server.run("maint", "-enable").stderr)
+        self.put_from(old, "service/maintenance/orders?enable=false")
+        self.serves(old, new)
+
+    def test_a_mistyped_panic_mode_gets_a_warning(self) -> None:
+        for key, value, warns in (("panic-mode", "yes", True), ("Panic_Mode", "true", True),
+                                  ("panic-mode", "True", False), ("panic-mode", "false", False),
+                                  ("mode", "true", False)):
+            answer = self.ok(register(self.server, "orders", Meta={key: value}))
+            for text in (answer.headers.get("X-Conclave-Warning", ""),
+                         self.server.run("why", "orders").stdout):
+                self.assertEqual("panic-mode=true" in text, warns, (key, value))
+
     def test_a_replica_may_register_its_host_name(self) -> None:
         self.join("127.0.0.2", "127.0.0.2")
         self.join("127.0.0.2", "old.test")

@@ -169,6 +169,22 @@ TEST_F(WhyShell, events_show_the_time_and_cause) {
   EXPECT_EQ(std::ranges::count(asked_, stream), 1);
 }
 
+TEST_F(WhyShell, a_drain_has_its_own_start_and_needs_no_command) {
+  const auto drain = [](const std::string& index) {
+    return check("_service_maintenance:a", "critical", "",
+                 R"(,"ServiceID":"a","Notes":"The process is draining before it stops",)"
+                 R"("CreateIndex":)" +
+                     index);
+  };
+  const std::string set = R"("Kind":"check","Change":"set","Name":"web","New":)";
+  answers("/v1/health/service/web", "[" + instance("a", drain("9")) + "]");
+  answers("/v1/stream", event("10:00:00", set + drain("5")) + event("10:05:00", set + drain("9")));
+  EXPECT_EQ(run({"why", "web"}), 0);
+  EXPECT_TRUE(out().contains("is draining since 2026-03-01T10:05:00Z")) << out();
+  EXPECT_TRUE(out().contains(" of a on host-7 turned critical")) << out();
+  EXPECT_FALSE(out().contains("-disable")) << out();
+}
+
 TEST_F(WhyShell, deleted_key_shows_the_deleter) {
   answers("/v1/stream", event("10:00:00", R"("Kind":"kv","Change":"set","By":"10.0.0.7")") +
                             event("10:05:00", R"("Kind":"kv","Change":"delete","By":"10.0.0.8")"));
