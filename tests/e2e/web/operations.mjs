@@ -92,4 +92,6 @@ await browse({ acceptDownloads: true }, async (page, open) => {
     }),
   );
   await page.getByText('gets traffic although it is critical').waitFor();
+  // Other scenarios count the failing checks of this cluster.
+  await put('/v1/catalog/deregister', JSON.stringify({ Node: 'far', CheckID: 'sql' }));
 });
