@@ -241,19 +241,19 @@ class TextRules(Rules):
         self.expect(text_rules.top_level(tree), "notes")
 
     def test_long_files_fail(self):
-        tree = self.tree(files={"base/core/a.cc": "x\n" * 451, "base/core/b.cc": "x\n" * 450})
-        self.expect(text_rules.length(tree, {}), "base/core/a.cc: 451 lines")
+        tree = self.tree(files={"base/core/a.cc": "x\n" * 801, "base/core/b.cc": "x\n" * 800})
+        self.expect(text_rules.length(tree, {}), "base/core/a.cc: 801 lines")
 
     def test_exceptions_are_bounded_needed_real_and_explained(self):
         exceptions = text_rules.read_exceptions(
             "# comment\n"
-            "base/core/a.cc 500 a table\n"
-            "base/core/b.cc 500 a table\n"
-            "base/core/c.cc 500 a table\n"
-            "base/core/gone.cc 500\n")
-        tree = self.tree(files={"base/core/a.cc": "x\n" * 500, "base/core/b.cc": "x\n" * 501,
+            "base/core/a.cc 900 a table\n"
+            "base/core/b.cc 900 a table\n"
+            "base/core/c.cc 900 a table\n"
+            "base/core/gone.cc 900\n")
+        tree = self.tree(files={"base/core/a.cc": "x\n" * 900, "base/core/b.cc": "x\n" * 901,
                                 "base/core/c.cc": "x\n"})
-        self.expect(text_rules.length(tree, exceptions), "base/core/b.cc: 501 lines",
+        self.expect(text_rules.length(tree, exceptions), "base/core/b.cc: 901 lines",
                     "base/core/c.cc: 1 lines; it needs no exception",
                     "base/core/gone.cc: in tests/tidy/long_files.txt, but not in the tree",
                     "without a reason")

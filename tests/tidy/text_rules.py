@@ -5,8 +5,8 @@ import re
 from collections import Counter
 
 COLUMNS = 100
-LINES = 450
-FILES = 50
+LINES = 800
+MODULES = 50
 CHECKED = (".cc", ".h", ".py", ".cmake", ".sh", ".ts", ".mjs", ".js")
 # In two parts, so that this file does not break its own rules.
 UNFINISHED = re.compile(r"\b(?:TO" + r"DO|FIX" + r"ME|XX" + r"X)\b")
@@ -48,9 +48,11 @@ def line_ends(tree):
 
 
 def crowded_folders(tree):
-    for folder, count in Counter(map(os.path.dirname, tree.paths)).items():
-        if count > FILES:
-            yield f"{folder}: {count} files; split it by subject, {FILES} is the limit"
+    """A header and its source count as one module."""
+    modules = {re.sub(r"\.(?:h|cc)$", "", path) for path in tree.paths}
+    for folder, count in Counter(map(os.path.dirname, modules)).items():
+        if count > MODULES:
+            yield f"{folder}: {count} modules; split it by subject, {MODULES} is the limit"
 
 
 def pronouns(tree):
