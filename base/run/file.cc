@@ -12,6 +12,8 @@
 #include <memory>
 #include <system_error>
 
+#include "base/run/draft_file.h"
+
 namespace conclave {
 namespace {
 
@@ -73,21 +75,6 @@ Descriptor open_whatever_interrupts(const std::string& path, int flags, mode_t m
     if (file || errno != EINTR) return file;
   }
 }
-
-/// Removes a temporary file unless the operation succeeds.
-class TemporaryFile {
- public:
-  explicit TemporaryFile(std::string path) : path_(std::move(path)) {}
-  ~TemporaryFile() {
-    if (!path_.empty()) ::unlink(path_.c_str());
-  }
-  TemporaryFile(const TemporaryFile&) = delete;
-  TemporaryFile& operator=(const TemporaryFile&) = delete;
-  void keep() { path_.clear(); }
-
- private:
-  std::string path_;
-};
 
 }  // namespace
 
@@ -167,16 +154,9 @@ Result<void> write_all(int fd, std::string_view bytes, const std::string& path) 
 }
 
 Result<void> write_file_atomically(const std::string& path, std::string_view bytes, mode_t mode) {
-  const std::string temporary = path + ".tmp";
-  CONCLAVE_TRY_ASSIGN(Descriptor file, open_file(temporary, O_WRONLY | O_CREAT | O_TRUNC, mode));
-  TemporaryFile guard(temporary);
-  CONCLAVE_TRY(write_all(file.get(), bytes, temporary));
-  if (::fsync(file.get()) != 0) return fail_errno("fsync", temporary, errno);
-  file.close();
-  if (::rename(temporary.c_str(), path.c_str()) != 0) {
-    return fail_errno("rename " + temporary + " to", path, errno);
-  }
-  guard.keep();
+  CONCLAVE_TRY_ASSIGN(DraftFile draft, DraftFile::open(path + ".tmp", mode));
+  CONCLAVE_TRY(draft.write(bytes));
+  CONCLAVE_TRY(draft.publish(path));
   return sync_directory(parent_of(path));
 }
 

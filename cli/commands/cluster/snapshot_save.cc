@@ -1,9 +1,4 @@
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <cstdio>
 #include <filesystem>
 #include <map>
 #include <ranges>
@@ -12,24 +7,24 @@
 #include "api/formats/archive/archive_reader.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
-#include "base/run/file.h"
+#include "base/run/draft_file.h"
 #include "cli/commands/command.h"
 #include "cli/commands/progress.h"
 
 namespace conclave::cli {
 namespace {
 
-/// Writes the archive to a temporary file and verifies it while it arrives.
+/// Verifies the archive while it arrives, and then puts it at `path`.
 Result<api::ArchiveMeta> fetch(const AgentClient& client, const std::string& format,
                                const std::string& path, std::ostream& err) {
-  CONCLAVE_TRY_ASSIGN(const Descriptor file, open_file(path, O_WRONLY | O_CREAT | O_TRUNC));
+  CONCLAVE_TRY_ASSIGN(DraftFile draft, DraftFile::open(path + ".unverified"));
   Progress progress(err, "Saving");
   api::ArchiveReader reader({}, [&](std::string_view bytes) -> Result<void> {
     progress.add(bytes.size());
     return {};
   });
   const auto sink = [&](std::string_view bytes) -> Result<void> {
-    CONCLAVE_TRY(write_all(file.get(), bytes, path));
+    CONCLAVE_TRY(draft.write(bytes));
     CONCLAVE_TRY(reader.feed(bytes));
     progress.set_total(reader.expected_state_bytes());
     return {};
@@ -41,7 +36,7 @@ Result<api::ArchiveMeta> fetch(const AgentClient& client, const std::string& for
       client.transfer("GET", "/v1/snapshot", {.query = std::move(query), .sink = sink}));
   if (response.status != 200) return std::unexpected(unexpected_response(response));
   CONCLAVE_TRY_ASSIGN(api::ArchiveMeta meta, reader.finish());
-  if (::fsync(file.get()) != 0) return fail_errno("sync", path, errno);
+  CONCLAVE_TRY(draft.publish(path));
   return meta;
 }
 
@@ -89,16 +84,9 @@ Result<std::string> snapshot_file_name(const Invocation& call) {
 
 Result<int> run_snapshot_save(const Invocation& call) {
   CONCLAVE_TRY_ASSIGN(const std::string file, snapshot_file_name(call));
-  const std::string unverified = file + ".unverified";
-  const auto meta = fetch(call.client(), call.flags.text("format"), unverified, call.err);
-  if (!meta) {
-    ::unlink(unverified.c_str());
-    return std::unexpected(meta.error());
-  }
-  if (std::rename(unverified.c_str(), file.c_str()) != 0) {
-    return fail_errno("rename " + unverified + " to", file, errno);
-  }
-  call.out << "Saved and verified snapshot to index " << meta->index << "\n";
+  CONCLAVE_TRY_ASSIGN(const auto meta,
+                      fetch(call.client(), call.flags.text("format"), file, call.err));
+  call.out << "Saved and verified snapshot to index " << meta.index << "\n";
   return exit_ok;
 }
 

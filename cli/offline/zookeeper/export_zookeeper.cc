@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -90,6 +91,9 @@ Result<void> write_version_directory(const std::string& directory, const DataTre
                                      std::uint64_t epoch) {
   CONCLAVE_TRY(make_directories(directory));
   give_files_to_owner_of(directory);
+  // Exports to one directory take turns, because each removes the unfinished files that it finds.
+  CONCLAVE_TRY_ASSIGN(const Descriptor turn, open_file(directory, O_RDONLY | O_DIRECTORY));
+  ::flock(turn.get(), LOCK_EX);
   const std::string staged = directory + "/version-2.unfinished";
   CONCLAVE_TRY(make_directories(staged));
   CONCLAVE_TRY_ASSIGN(const auto leftovers, list_directory(staged));

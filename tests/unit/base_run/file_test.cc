@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <thread>
+#include <vector>
 
 namespace conclave {
 namespace {
@@ -45,6 +47,28 @@ TEST_F(Files, replaced_leave_no_temporary_file) {
   EXPECT_EQ(read_file(path("f")), "second");
   EXPECT_EQ(mode_of(path("f")), 0640u);
   EXPECT_EQ(list_directory(directory_), std::vector<std::string>{"f"});
+}
+
+TEST_F(Files, that_several_writers_replace_are_always_whole) {
+  const auto write_often = [&](char letter) {
+    const auto size_of = [](char filling) { return static_cast<std::size_t>(filling) * 100; };
+    for (int round = 0; round < 20; ++round) {
+      ASSERT_TRUE(write_file_atomically(path("f"), std::string(size_of(letter), letter)));
+      const std::string text = read_file(path("f")).value();
+      ASSERT_FALSE(text.empty());
+      ASSERT_TRUE(text == std::string(size_of(text.front()), text.front()));
+    }
+  };
+  std::vector<std::jthread> writers;
+  for (const char letter : {'a', 'b', 'c', 'd'}) writers.emplace_back(write_often, letter);
+  writers.clear();
+  EXPECT_EQ(list_directory(directory_).value(), std::vector<std::string>{"f"});
+}
+
+TEST_F(Files, that_replace_an_interrupted_draft_keep_none_of_it) {
+  ASSERT_TRUE(write_file_atomically(path("f.tmp"), "a longer draft"));
+  ASSERT_TRUE(write_file_atomically(path("f"), "new"));
+  EXPECT_EQ(read_file(path("f")).value(), "new");
 }
 
 TEST_F(Files, that_cannot_be_written_name_the_path_and_what_to_do) {

@@ -7,6 +7,7 @@ import pathlib
 import re
 import tempfile
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster, eventually
 from server_process import ServerProcess
@@ -55,6 +56,17 @@ class Snapshots(CommandTest):
         self.assertIn('not "date"', self.refusal(self.server, *save, "dc,date", f"{folder}/c"))
         self.assertEqual(sorted(os.listdir(folder)),
                          [f"a-{version}-dc1-test-node-leader.snap", "b-dc1"])
+
+    def test_saves_to_one_file_at_once_leave_one_whole_snapshot(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+
+        def save(form):
+            self.output(self.server, "snapshot", "save", f"-format={form}", f"{folder}/a.snap")
+            self.output(self.server, "snapshot", "inspect", f"{folder}/a.snap")
+
+        with ThreadPoolExecutor(4) as pool:
+            list(pool.map(save, ["conclave", "consul"] * 4))
+        self.assertEqual(os.listdir(folder), ["a.snap"])
 
     def test_keys_are_counted_by_prefix_in_both_formats(self):
         def groups(*words):
