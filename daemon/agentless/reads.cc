@@ -128,6 +128,21 @@ std::string replica_id(Access access, const std::string& id) {
   return id + api::replica_separator + access.requester->address;
 }
 
+bool has_had_replicas(AccessContext& context, const api::NodeService& service) {
+  std::string prefix = service_by_name_key(service.service, api::agentless_node,
+                                           service.id + api::replica_separator);
+  prefix.resize(prefix.size() - 2);  // Without its terminator, a name matches longer ones.
+  const ReadSnapshot state = whole_state(context);
+  bool is_found = false;
+  for (const std::string& below : {prefix, catalog_versions_below(ChangeOp::erase, prefix)}) {
+    state.rows().scan_prefix(below, [&](std::string_view, std::string_view) {
+      is_found = true;
+      return false;
+    });
+  }
+  return is_found;
+}
+
 std::optional<api::NodeService> meant_service(Access access, const std::string& id) {
   auto own = stored_service(*access.context, replica_id(access, id));
   if (own && may_write(access, own->service)) return own;

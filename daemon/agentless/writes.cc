@@ -97,6 +97,13 @@ Task<bool> is_second_replica(Access access, api::NodeService holder, api::NodeSe
   co_return !co_await is_client_at(access, holder.address);
 }
 
+/// Whether `wanted` must leave a free ID free, because a replica that had it may still use it.
+Task<bool> is_later_replica(Access access, api::NodeService wanted) {
+  if (!may_write(access, wanted.service) || !has_had_replicas(*access.context, wanted))
+    co_return false;
+  co_return co_await is_client_at(access, wanted.address);
+}
+
 void use_replica_ids(Access access, Register& command) {
   const auto rename = [access](auto&... ids) { ((ids = replica_id(access, ids)), ...); };
   if (command.service) rename(command.service->id);
@@ -126,8 +133,13 @@ Task<Result<std::string>> try_registration(Access access, Register command, bool
   auto before = meant_service(access, wanted.id);
   if (!before) before = stored_service(context, wanted.id);
   bool is_replica = before && !equal_ignoring_case(before->id, wanted.id);
-  if (before && !is_replica && command.agentless && !command.agentless->replaces_checks)
-    is_replica = co_await is_second_replica(access, *before, wanted);
+  if (!is_replica && command.agentless && !command.agentless->replaces_checks) {
+    if (before) {
+      is_replica = co_await is_second_replica(access, *before, wanted);
+    } else if (!command.checks.empty()) {
+      is_replica = co_await is_later_replica(access, wanted);
+    }
+  }
   if (is_replica) use_replica_ids(access, command);
   CONCLAVE_CO_TRY(co_await commit_registration(access, std::move(command)));
   if (is_replica) {

@@ -312,6 +312,20 @@ class OneOwner(Case):
         self.put_from(new, "service/deregister/orders")
         self.serves()
 
+    def test_replicas_that_are_gone_do_not_reach_a_later_one(self) -> None:
+        first, second, later = "127.0.0.2", "127.0.0.3", "127.0.0.4"
+        for removed in (first,), (first, second):
+            for source in first, second:
+                self.join(source, source)
+            for source in removed:
+                self.put_from(source, "service/deregister/orders")
+            self.join(later, later)
+            for source in removed:
+                for path in "service/deregister/orders", "check/fail/service:orders":
+                    self.put_from(source, path, status=404)
+            self.serves(*sorted({second, later} - set(removed)))
+            self.put_from(later, "service/deregister/orders")
+
     def test_a_moved_id_loses_its_status_and_is_a_problem_unless_it_was_dead(self) -> None:
         self.ok(register(self.server, "dead", TTL | {"TTL": "1s"}))
         self.becomes(self.server, "dead", ["critical"])
