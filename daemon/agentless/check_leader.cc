@@ -295,7 +295,9 @@ Task<agent::CheckResult> CheckLeader::doubt(std::string key, std::uint64_t versi
   const bool is_refusal = own.contact != agent::Contact::silence;
   if (is_refusal) {
     if (!opinions_.has_moved(key)) {
-      if (voters.empty() || check->stored.status == agent::CheckStatus::critical) co_return own;
+      // Dead instances refuse all the time, so this needs a sign that the leader is at fault.
+      const bool is_critical = check->stored.status == agent::CheckStatus::critical;
+      if (voters.empty() || (is_critical && opinions_.moved() == 0)) co_return own;
       timeout = std::min(timeout, refusal_doubt_max);
     }
     const auto probe = definition_to_repeat(parts_.reader.open().rows(), call, options_);

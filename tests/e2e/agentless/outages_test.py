@@ -36,6 +36,8 @@ class Outages(Case):
             return is_passing and "probes_moved" in problems(server)
 
         eventually(has_moved, "no other voter is asked")
+        self.ok(register(server, "new", check))
+        self.becomes(server, "new", ["passing"])
         listener.close()
         self.becomes(server, "web", ["critical"])
 
