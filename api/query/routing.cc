@@ -50,7 +50,8 @@ void prefer_passing(std::span<Candidate> candidates) {
   }
 }
 
-/// Counts the usable instances of each zone. Real services have few zones, so the search is linear.
+/// Counts the usable instances of each zone; those without a zone count as one more. Real services
+/// have few zones, so the search is linear.
 class ZoneCounts {
  public:
   /// Returns the zone's new count.
@@ -69,7 +70,7 @@ class ZoneCounts {
 void count_zones(std::span<const Candidate> candidates, std::string_view zone, Routing& routing) {
   ZoneCounts others;
   for (const Candidate& one : candidates) {
-    if (!one.is_selected || !one.has_port || one.zone.empty()) continue;
+    if (!one.is_selected || !one.has_port) continue;
     const bool is_usable =
         is_served(one) && one.health < Health::critical && one.weight > 0 && one.has_address;
     if (equal_ignoring_case(one.zone, zone)) {

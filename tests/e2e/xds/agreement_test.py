@@ -84,7 +84,7 @@ def model(service: list[Instance], way: str, asked: Question) -> tuple[list[Inst
         served = [one for one in served if one.status == "passing"] or served
     if not asked.zone:
         return served, "no zone"
-    usable = collections.Counter(one.zone.lower() for one in served if one.zone and one.weight())
+    usable = collections.Counter(one.zone.lower() for one in served if one.weight())
     own = usable.pop(asked.zone, 0)
     if not own or own < sum(one.zone.lower() == asked.zone for one in selected) / 2:
         return served, "sick zone"
