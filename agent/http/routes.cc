@@ -9,6 +9,7 @@
 #include "agent/http/registry.h"
 #include "api/audit/entry.h"
 #include "api/rest/respond.h"
+#include "api/rest/routes.h"
 #include "api/rest/token.h"
 #include "base/run/run_on.h"
 
@@ -17,11 +18,9 @@ namespace conclave::agent {
 namespace {
 
 struct Endpoint {
-  std::string_view prefix;
-  api::Method method;
+  api::RouteKey route;
   AgentHandler handler;
   Need need;
-  bool is_heartbeat = false;
 };
 
 constexpr auto get = api::Method::get;
@@ -41,50 +40,50 @@ constexpr Need no_token{About::nothing, api::Resource::agent, api::Level::read};
 constexpr Need of_body{About::body, api::Resource::service, api::Level::write};
 
 constexpr Endpoint endpoints[] = {
-    {"/v1/agent/service/register", put, register_service, of_body},
-    {"/v1/agent/service/deregister/", put, deregister_service, service_write},
-    {"/v1/agent/service/maintenance/", put, service_maintenance, service_write},
-    {"/v1/agent/service/", get, read_service, service_read},
-    {"/v1/agent/services", get, list_services, of_each_row},
-    {"/v1/agent/check/register", put, register_check, of_body},
-    {"/v1/agent/check/deregister/", put, deregister_check, check_write},
-    {"/v1/agent/check/pass/", put, pass_check, check_write, true},
-    {"/v1/agent/check/warn/", put, warn_check, check_write, true},
-    {"/v1/agent/check/fail/", put, fail_check, check_write, true},
-    {"/v1/agent/check/update/", put, update_check, check_write, true},
-    {"/v1/agent/checks", get, list_checks, of_each_row},
-    {"/v1/agent/health/service/id/", get, service_health_by_id, service_read},
-    {"/v1/agent/health/service/name/", get, service_health_by_name, named_service_read},
-    {"/v1/agent/maintenance", put, node_maintenance, node_write},
-    {"/v1/agent/self", get, read_self, agent_read},
-    {"/v1/agent/live", get, answer_live, no_token},
-    {"/v1/agent/ready", get, answer_ready, no_token},
-    {"/v1/agent/members", get, list_members, of_each_row},
-    {"/v1/agent/version", get, read_version, agent_read},
-    {"/v1/agent/host", get, read_host, operator_read},
-    {"/v1/agent/monitor", get, monitor_log, agent_read},
-    {"/v1/agent/metrics", get, read_metrics, agent_read},
-    {"/v1/agent/metrics/stream", get, stream_metrics, agent_read},
-    {"/v1/agent/reload", put, reload_agent, agent_write},
-    {"/v1/agent/leave", put, leave_cluster, agent_write},
-    {"/v1/agent/join/", put, join_cluster, agent_write},
-    {"/v1/agent/force-leave/", put, force_leave, operator_write},
-    {"/v1/agent/token/", put, set_token, agent_write},
-    {"/metrics", get, prometheus_metrics, agent_read},
+    {{put, "/v1/agent/service/register"}, register_service, of_body},
+    {{put, "/v1/agent/service/deregister/"}, deregister_service, service_write},
+    {{put, "/v1/agent/service/maintenance/"}, service_maintenance, service_write},
+    {{get, "/v1/agent/service/"}, read_service, service_read},
+    {{get, "/v1/agent/services"}, list_services, of_each_row},
+    {{put, "/v1/agent/check/register"}, register_check, of_body},
+    {{put, "/v1/agent/check/deregister/"}, deregister_check, check_write},
+    {{put, "/v1/agent/check/pass/"}, pass_check, check_write},
+    {{put, "/v1/agent/check/warn/"}, warn_check, check_write},
+    {{put, "/v1/agent/check/fail/"}, fail_check, check_write},
+    {{put, "/v1/agent/check/update/"}, update_check, check_write},
+    {{get, "/v1/agent/checks"}, list_checks, of_each_row},
+    {{get, "/v1/agent/health/service/id/"}, service_health_by_id, service_read},
+    {{get, "/v1/agent/health/service/name/"}, service_health_by_name, named_service_read},
+    {{put, "/v1/agent/maintenance"}, node_maintenance, node_write},
+    {{get, "/v1/agent/self"}, read_self, agent_read},
+    {{get, "/v1/agent/live"}, answer_live, no_token},
+    {{get, "/v1/agent/ready"}, answer_ready, no_token},
+    {{get, "/v1/agent/members"}, list_members, of_each_row},
+    {{get, "/v1/agent/version"}, read_version, agent_read},
+    {{get, "/v1/agent/host"}, read_host, operator_read},
+    {{get, "/v1/agent/monitor"}, monitor_log, agent_read},
+    {{get, "/v1/agent/metrics"}, read_metrics, agent_read},
+    {{get, "/v1/agent/metrics/stream"}, stream_metrics, agent_read},
+    {{put, "/v1/agent/reload"}, reload_agent, agent_write},
+    {{put, "/v1/agent/leave"}, leave_cluster, agent_write},
+    {{put, "/v1/agent/join/"}, join_cluster, agent_write},
+    {{put, "/v1/agent/force-leave/"}, force_leave, operator_write},
+    {{put, "/v1/agent/token/"}, set_token, agent_write},
+    {{get, "/metrics"}, prometheus_metrics, agent_read},
 };
 
 constexpr Endpoint metrics_port_endpoints[] = {
-    {"/metrics", get, conventional_metrics, no_token},
-    {"/v1/agent/live", get, answer_live, no_token},
-    {"/v1/agent/ready", get, answer_ready, no_token},
+    {{get, "/metrics"}, conventional_metrics, no_token},
+    {{get, "/v1/agent/live"}, answer_live, no_token},
+    {{get, "/v1/agent/ready"}, answer_ready, no_token},
 };
 
 /// Only with enable_debug.
 constexpr Endpoint debug_endpoints[] = {
-    {"/debug/pprof/heap", get, show_heap, operator_read},
-    {"/debug/pprof/goroutine", get, show_threads, operator_read},
-    {"/debug/pprof/profile", get, profile_threads, operator_read},
-    {"/debug/pprof/trace", get, trace_log, operator_read},
+    {{get, "/debug/pprof/heap"}, show_heap, operator_read},
+    {{get, "/debug/pprof/goroutine"}, show_threads, operator_read},
+    {{get, "/debug/pprof/profile"}, profile_threads, operator_read},
+    {{get, "/debug/pprof/trace"}, trace_log, operator_read},
 };
 
 /// The one way to a handler while there is access control.
@@ -131,13 +130,12 @@ Task<api::Response> answer_heartbeat(AgentContext* context, const Endpoint* endp
 
 void add(api::Router& router, AgentContext& context, const Endpoint& endpoint,
          ClusterRegistry* cluster = nullptr) {
-  const bool chooses_loop = endpoint.is_heartbeat && cluster != nullptr && cluster->is_on();
-  api::Route route;
-  route.prefix = endpoint.prefix;
-  route.methods = {endpoint.method};
+  const bool chooses_loop = endpoint.route->route_class == api::RouteClass::renewal &&
+                            cluster != nullptr && cluster->is_on();
+  api::Route route = api::route_for(
+      *endpoint.route, std::bind_front(chooses_loop ? answer_heartbeat : answer_as_agent, &context,
+                                       &endpoint, cluster));
   route.loop = chooses_loop ? nullptr : &context.loop;
-  route.handler = std::bind_front(chooses_loop ? answer_heartbeat : answer_as_agent, &context,
-                                  &endpoint, cluster);
   router.add(std::move(route));
 }
 

@@ -1,3 +1,3 @@
 conclave_library(
-  DEPS base_core base_run base_jobs base_net api_model api_codec api_query api_http api_rpc
-       agent_rules fmt::fmt)
+  DEPS base_core base_run base_jobs base_net api_model api_codec api_query api_http api_rest
+       api_rpc agent_rules fmt::fmt)

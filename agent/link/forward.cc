@@ -12,6 +12,7 @@
 #include "api/http/body_stream.h"
 #include "api/http/reason_header.h"
 #include "api/model/agent_catalog.h"
+#include "api/rest/routes.h"
 #include "api/rpc/forwarded.h"
 #include "api/rpc/repeat.h"
 #include "base/run/run_on.h"
@@ -52,10 +53,6 @@ bool is_leaderless(const api::Response& response) {
 
 bool is_of_the_link(const Error& error) {
   return is_unsent(error) || error.code == ErrorCode::unknown_outcome;
-}
-
-bool is_snapshot_path(std::string_view path) {
-  return path == "/v1/snapshot" || path == "/v1/operator/restore-plan";
 }
 
 }  // namespace
@@ -130,7 +127,8 @@ Task<api::Response> Link::forward(api::Request request, std::shared_ptr<api::Cal
       continue;
     }
     const std::string server = server_;
-    Nanos timeout = is_snapshot_path(request.path) ? snapshot_max : answer_max;
+    Nanos timeout =
+        api::route_of(request).body == api::BodyKind::archive ? snapshot_max : answer_max;
     if (wait) {
       const Nanos rest = std::max(*wait - (now - began), Nanos(std::chrono::milliseconds(1)));
       // The first attempt has the target as the client wrote it.

@@ -7,6 +7,7 @@
 #include "agent/link/shared_queries.h"
 #include "api/http/body_stream.h"
 #include "api/http/target.h"
+#include "api/rest/routes.h"
 #include "base/core/text.h"
 #include "base/run/sleep.h"
 
@@ -130,7 +131,7 @@ void ReadCache::stop() { state_->stopped = true; }
 bool ReadCache::serves(const api::Request& request) {
   return request.method == api::Method::get && request.has_parameter("cached") &&
          request.parameter("index").value_or("").empty() && !has_condition(request) &&
-         (request.path.starts_with("/v1/catalog/") || request.path.starts_with("/v1/health/"));
+         api::has_trait(request, api::Trait::discovery);
 }
 
 Task<api::Response> ReadCache::read(api::Request request) {

@@ -7,6 +7,7 @@
 #include "api/http/target.h"
 #include "api/model/record.h"
 #include "api/rest/respond.h"
+#include "api/rest/routes.h"
 #include "api/rest/token.h"
 #include "api/rpc/forwarded.h"
 #include "api/rpc/repeat.h"
@@ -130,7 +131,7 @@ class RemoteLockCalls final : public LockCalls {
 bool needs_connection_lease(const Request& request, Nanos wait) {
   const auto has = [&](const char* name) { return request.has_parameter(name); };
   const bool is_lasting = has("ttl") || has("session") || has("refill");
-  return request.path.starts_with("/v1/lock/") && (wait > Nanos{} || !is_lasting);
+  return route_of(request).tail == Tail::lock && (wait > Nanos{} || !is_lasting);
 }
 
 class WaitingRequest final : public Parked {

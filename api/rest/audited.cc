@@ -1,40 +1,16 @@
 #include "api/rest/audited.h"
 
-#include <algorithm>
 #include <chrono>
-#include <span>
 #include <utility>
 
+#include "api/model/agent_catalog.h"
 #include "api/rest/origins.h"
 #include "api/rest/respond.h"
+#include "api/rest/routes.h"
 #include "api/rest/token.h"
-#include "api/rest/urgency.h"
 
 namespace conclave::api {
 namespace {
-
-constexpr std::string_view heartbeat_paths[] = {
-    "/v1/session/renew/",         "/v1/agent/check/pass/",   "/v1/agent/check/warn/",
-    "/v1/agent/check/fail/",      "/v1/agent/check/update/", "/v1/coordinate/update",
-    "/v1/internal/acl/authorize", "/v1/internal/claim/"};
-
-/// Path prefixes that may be followed by a secret: older Consul clients identify a token by its
-/// secret, and other clients do so by mistake.
-constexpr std::string_view before_secrets[] = {"/v1/acl/token/", "/v1/acl/info/",
-                                               "/v1/acl/destroy/", "/v1/acl/clone/"};
-
-bool is_below(std::string_view path, std::span<const std::string_view> prefixes) {
-  return std::ranges::any_of(prefixes,
-                             [&](std::string_view prefix) { return path.starts_with(prefix); });
-}
-
-/// Lock and task renewals are matched by suffix, because the name is in the middle of the path.
-bool is_heartbeat(std::string_view path) {
-  constexpr std::string_view with_leases[] = {"/v1/lock/", "/v1/queue/"};
-  if (!is_below(path, with_leases)) return is_below(path, heartbeat_paths);
-  const std::string_view rest = path.substr(path.find('/', std::string_view("/v1/").size()) + 1);
-  return rest.ends_with("/renew");
-}
 
 /// A blocking query, which is audited when it ends.
 class AuditedParked final : public Parked {
@@ -58,13 +34,25 @@ class AuditedParked final : public Parked {
 
 }  // namespace
 
+Urgency urgency_of(const Request& request) {
+  // A request without a client address comes from an agent, local or remote.
+  if (request.client_address.empty()) return Urgency::vital;
+  const RouteClass route_class = route_of(request).route_class;
+  if (route_class <= RouteClass::control) return Urgency::vital;
+  if (route_class == RouteClass::bulk || request.has_parameter("recurse") ||
+      request.has_parameter("keys"))
+    return Urgency::bulk;
+  return is_write(request.method) ? Urgency::write : Urgency::read;
+}
+
+bool keeps_alive(const Request& request, const RouteRow& route) {
+  return route.route_class <= RouteClass::vital ||
+         (request.connection == nullptr && !request.header(agent_write_header).empty());
+}
+
 std::string audited_path(std::string_view path) {
-  for (const std::string_view prefix : before_secrets) {
-    if (path.starts_with(prefix) && path != "/v1/acl/token/self") {
-      return std::string(prefix) + "<hidden>";
-    }
-  }
-  return std::string(path);
+  const RouteRow& route = route_of(Method::get, path);
+  return route.tail == Tail::secret ? std::string(route.prefix()) + "<hidden>" : std::string(path);
 }
 
 Call call_of(const Request& request, std::string_view endpoint) {
@@ -72,7 +60,7 @@ Call call_of(const Request& request, std::string_view endpoint) {
                      request.method == Method::options;
   return {.urgency = urgency_of(request),
           .writes = is_write(request.method),
-          .is_always_audited = !reads && !is_heartbeat(request.path),
+          .is_always_audited = !reads && !has_trait(request, Trait::quiet),
           .event_type = "HTTPEvent",
           .operation = request.method_text,
           .endpoint = endpoint,

@@ -10,10 +10,17 @@
 
 namespace conclave::api {
 
+class RouteRow;  ///< routes.h
+
+Urgency urgency_of(const Request& request);
+/// True for the small requests on which liveness depends: those of a vital route, and an agent's
+/// reports on its own node. They wait for no client's work.
+bool keeps_alive(const Request& request, const RouteRow& route);
+
 /// The path, with secrets hidden.
 std::string audited_path(std::string_view path);
-/// Describes a request for admission. Every write is audited except heartbeats: renewals of
-/// sessions, locks and tasks, and TTL checks. The result borrows from both arguments.
+/// Describes a request for admission. Every write is audited, unless its route is quiet.
+/// The result borrows from both arguments.
 Call call_of(const Request& request, std::string_view endpoint);
 
 Response refusal_response(const Rejection& refusal);

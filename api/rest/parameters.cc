@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <span>
 #include <string_view>
 
 #include "base/core/parse_bool.h"
@@ -12,15 +11,6 @@
 
 namespace conclave::api {
 namespace {
-
-constexpr std::string_view own_routes[] = {"/v1/etcd/",  "/v1/history/",  "/v1/lock",
-                                           "/v1/once",   "/v1/pick/",     "/v1/queue",
-                                           "/v1/stream", "/v1/zookeeper/"};
-/// Conclave-only operator routes that are exempt from the check for unknown parameters.
-constexpr std::string_view own_operator_routes[] = {
-    "/v1/operator/feature-level", "/v1/operator/history",     "/v1/operator/restore-plan",
-    "/v1/operator/security",      "/v1/operator/datacenters", "/v1/operator/link",
-    "/v1/operator/mirror/",       "/v1/operator/primary",     "/v1/operator/clients"};
 
 /// Boolean parameters of our own routes. Consul's routes treat any value as true.
 constexpr std::string_view switches[] = {
@@ -48,11 +38,6 @@ constexpr std::string_view known_parameters[] = {
 // clang-format on
 static_assert(std::ranges::is_sorted(known_parameters));
 
-bool is_below_any(std::string_view path, std::span<const std::string_view> routes) {
-  return std::ranges::any_of(routes,
-                             [&](std::string_view route) { return path.starts_with(route); });
-}
-
 std::optional<bool> parse_switch(std::string_view value) {
   const std::string lower = to_lower_ascii(value);
   if (lower.empty() || lower == "yes" || lower == "on") return true;
@@ -60,8 +45,8 @@ std::optional<bool> parse_switch(std::string_view value) {
   return parse_bool(lower);
 }
 
-bool is_unknown(const Request& request, const std::string& name) {
-  return is_below_any(request.path, own_routes) && !name.empty() &&
+bool is_unknown(const RouteRow& route, const std::string& name) {
+  return route.has(Trait::strict) && !name.empty() &&
          !std::ranges::binary_search(known_parameters, std::string_view(name));
 }
 
@@ -85,16 +70,12 @@ std::string_view nearly(const std::string& name) {
 
 }  // namespace
 
-bool is_own_route(std::string_view path) {
-  return is_below_any(path, own_routes) || is_below_any(path, own_operator_routes);
-}
-
-Result<void> read_switches(Request& request) {
+Result<void> read_switches(Request& request, const RouteRow& route) {
   for (auto at = request.query.begin(); at != request.query.end();) {
     const bool is_switch =
         !at->value.empty() &&
         (std::ranges::count(added_switches, at->name) > 0 ||
-         (std::ranges::count(switches, at->name) > 0 && is_own_route(request.path)));
+         (std::ranges::count(switches, at->name) > 0 && route.has(Trait::extension)));
     const std::optional<bool> is_on = is_switch ? parse_switch(at->value) : true;
     if (!is_on) return refuse("Invalid value for ?" + at->name + ": it must be true or false");
     at = *is_on ? at + 1 : request.query.erase(at);
@@ -102,14 +83,14 @@ Result<void> read_switches(Request& request) {
   return {};
 }
 
-std::string parameter_refusal(const Request& request) {
+std::string parameter_refusal(const Request& request, const RouteRow& route) {
   for (const QueryParameter& parameter : request.query) {
     if (request.method != Method::get && is_ignored_guard(parameter.name)) {
       return "?" + printable(parameter.name) +
              " would be ignored, so the request was rejected: write conditions are spelled ?lock "
              "and ?fence, in lower case, and writes have no dry-run mode";
     }
-    if (!is_unknown(request, parameter.name)) continue;
+    if (!is_unknown(route, parameter.name)) continue;
     if (const std::string_view meant = nearly(parameter.name); !meant.empty()) {
       return "unknown parameter ?" + printable(parameter.name) + " (did you mean ?" +
              std::string(meant) + "?)";
@@ -118,10 +99,10 @@ std::string parameter_refusal(const Request& request) {
   return {};
 }
 
-std::string parameter_warning(const Request& request) {
+std::string parameter_warning(const Request& request, const RouteRow& route) {
   constexpr std::size_t shown_max = 64;
   for (const QueryParameter& parameter : request.query) {
-    if (!is_unknown(request, parameter.name)) continue;
+    if (!is_unknown(route, parameter.name)) continue;
     return "?" + printable(parameter.name.substr(0, shown_max)) + " is unknown and was ignored";
   }
   return {};

@@ -4,24 +4,21 @@
 /// Conclave's own routes warn about them, and reject those that look like typos.
 
 #include <string>
-#include <string_view>
 
 #include "api/http/message.h"
+#include "api/rest/routes.h"
 #include "base/core/result.h"
 
 namespace conclave::api {
 
-/// True if the path belongs to an endpoint that Consul does not have.
-bool is_own_route(std::string_view path);
-
 /// Removes boolean parameters that are false, such as `shared=false`, so that handlers only test
 /// for presence. ErrorCode::bad_request for a value that is neither true nor false.
-Result<void> read_switches(Request& request);
+Result<void> read_switches(Request& request, const RouteRow& route);
 
 /// The message for a 400 response if the parameters must be rejected; otherwise "".
-std::string parameter_refusal(const Request& request);
+std::string parameter_refusal(const Request& request, const RouteRow& route);
 
 /// The value of X-Conclave-Warning; "" = no warning.
-std::string parameter_warning(const Request& request);
+std::string parameter_warning(const Request& request, const RouteRow& route);
 
 }  // namespace conclave::api

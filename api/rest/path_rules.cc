@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "api/rest/routes.h"
+
 namespace conclave::api {
 
 namespace {
@@ -49,7 +51,6 @@ std::uint32_t next_code_point(std::string_view text, std::size_t& at) {
 }
 
 constexpr std::string_view keys_path = "/v1/kv/";
-constexpr std::string_view paths_of_names[] = {"/v1/lock/", "/v1/once/", "/v1/queue/"};
 
 /// Whether an empty segment may be in it, or one that begins with a dot.
 bool may_be_unclean(std::string_view path) {
@@ -95,9 +96,10 @@ bool is_printable(std::string_view path) {
 std::optional<std::string> cleaned_path(std::string_view path) {
   if (!path.starts_with('/')) return std::nullopt;
   auto clean = cleaned(path);
-  if (clean && path.starts_with(keys_path) && clean->starts_with(keys_path)) return std::nullopt;
-  const auto is_below = [&](std::string_view names) { return path.starts_with(names); };
-  return std::ranges::any_of(paths_of_names, is_below) ? std::nullopt : clean;
+  if (!clean) return std::nullopt;
+  const RouteRow& route = route_of(Method::get, path);
+  const bool stays_key = route.tail == Tail::key && route_of(Method::get, *clean).tail == Tail::key;
+  return stays_key || route.name_kind() ? std::nullopt : clean;
 }
 
 std::optional<std::string> cleaned_key(std::string_view key) {

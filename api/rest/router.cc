@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <boost/asio/this_coro.hpp>
 #include <memory>
-#include <tuple>
 #include <utility>
 
 #include "api/audit/entry.h"
@@ -20,7 +19,7 @@
 #include "api/rest/path_rules.h"
 #include "api/rest/proxy_prefix.h"
 #include "api/rest/respond.h"
-#include "api/rest/urgency.h"
+#include "api/rest/routes.h"
 #include "base/core/assert.h"
 #include "base/core/text.h"
 #include "base/run/clock.h"
@@ -54,19 +53,6 @@ std::string_view method_name(Method method) {
   return "";
 }
 
-/// "kv" of "/v1/kv/a"; "" for paths that are not the API's.
-std::string family_of(std::string_view path) {
-  if (!path.starts_with("/v1/")) return {};
-  path.remove_prefix(4);
-  return std::string(path.substr(0, path.find('/')));
-}
-
-bool fits(const Route& route, std::string_view path) {
-  if (!route.prefix.ends_with('/')) return path == route.prefix;
-  return path.starts_with(route.prefix) && path.ends_with(route.suffix) &&
-         path.size() >= route.prefix.size() + route.suffix.size();
-}
-
 bool same_pattern(const Route& a, const Route& b) {
   return a.prefix == b.prefix && a.suffix == b.suffix;
 }
@@ -91,7 +77,7 @@ bool has_header(const Response& response, std::string_view name) {
 /// Another path with the query as it was asked.
 Response moved_to(std::string_view path, const Request& request) {
   // `curl -f` takes a redirect for success.
-  if (is_write(request.method) && is_own_route(path)) {
+  if (is_write(request.method) && route_of(request.method, path).has(Trait::extension)) {
     return text_response(400,
                          "Invalid path: a name is missing, or a segment is empty, \".\" or \"..\"; "
                          "nothing was changed");
@@ -143,6 +129,34 @@ Task<Response> with_warning(Task<Response> work, std::string warning) {
 
 }  // namespace
 
+Route route_for(const RouteRow& row, HandlerFunction handler) {
+  return {.prefix = std::string(row.prefix()),
+          .methods = {row.method},
+          .handler = std::move(handler),
+          .suffix = std::string(row.suffix())};
+}
+
+void limit_body(Route& route, BodyKind kind, const BodyLimits& limits) {
+  switch (kind) {
+    case BodyKind::standard:
+      return;
+    case BodyKind::kv_value:
+      route.body_bytes_max = limits.kv_value;
+      route.body_limit_setting = "kv_max_value_size";
+      return;
+    case BodyKind::transaction:
+      route.body_bytes_max = limits.transaction;
+      route.body_limit_setting = "txn_max_req_len";
+      return;
+    case BodyKind::import:
+      route.body_bytes_max = limits.import;
+      return;
+    case BodyKind::archive:
+      route.body_bytes_max = limits.archive;
+      return;
+  }
+}
+
 Router::Router(RouterOptions options) { reconfigure(std::move(options)); }
 
 void Router::reconfigure(RouterOptions options) {
@@ -172,36 +186,17 @@ void Router::reconfigure(RouterOptions options) {
 void Router::add(Route route) {
   CONCLAVE_ASSERT(route.handler != nullptr);
   CONCLAVE_ASSERT(route.suffix.empty() || route.prefix.ends_with('/'));
-  std::vector<std::size_t>& family = families_[family_of(route.prefix)];
-  family.push_back(routes_.size());
+  index_.add(route.prefix, route.suffix, route.methods);
   routes_.push_back(std::move(route));
-  std::sort(family.begin(), family.end(), [&](std::size_t a, std::size_t b) {
-    // Longest first, and those of one length in the order added.
-    const auto rank = [&](std::size_t i) {
-      return std::tuple(~routes_[i].prefix.size(), ~routes_[i].suffix.size(), i);
-    };
-    return rank(a) < rank(b);
-  });
 }
 
 Router::Match Router::find(std::string_view path, Method method) const {
-  const auto family = families_.find(family_of(path));
-  if (family == families_.end()) return {};
-  const Route* first = nullptr;
-  for (const std::size_t index : family->second) {
-    const Route& route = routes_[index];
-    if (!fits(route, path)) continue;
-    if (first == nullptr) first = &route;
-    if (!same_pattern(*first, route)) break;
-    if (allows(route, method)) {
-      first = &route;
-      break;
-    }
-  }
-  if (first == nullptr) return {};
-  std::string_view rest = path.substr(first->prefix.size());
-  rest.remove_suffix(first->suffix.size());
-  return {first, rest};
+  const auto found = index_.find(method, path);
+  if (!found) return {};
+  const Route& route = routes_[*found];
+  std::string_view rest = path.substr(route.prefix.size());
+  rest.remove_suffix(route.suffix.size());
+  return {&route, rest};
 }
 
 Task<Response> Router::handle(Request request) {
@@ -221,10 +216,12 @@ Task<Response> Router::dispatch(Request request) {
   form.pretty = options_.pretty_always || request.has_parameter("pretty");
   form.gzip = accepts_gzip(request.header("accept-encoding"));
   const Match match = find(request.path, request.method);
-  if (auto early = answer_early(request, match)) return answer(std::move(*early), form);
-  if (auto read = read_switches(request); !read) return answer(error_response(read.error()), form);
+  const RouteRow& row = route_of(request);
+  if (auto early = answer_early(request, match, row)) return answer(std::move(*early), form);
+  if (auto read = read_switches(request, row); !read)
+    return answer(error_response(read.error()), form);
   std::string rest(match.rest);
-  std::string warning = parameter_warning(request);
+  std::string warning = parameter_warning(request, row);
   Task<Response> work = match.route->handler(std::move(request), std::move(rest));
   if (warning.empty()) return run(std::move(work), match.route->loop, form);
   return run(with_warning(std::move(work), std::move(warning)), match.route->loop, form);
@@ -287,7 +284,8 @@ void Router::finish(Response& response, Form form) const {
   }
 }
 
-std::optional<Response> Router::answer_early(const Request& request, const Match& match) const {
+std::optional<Response> Router::answer_early(const Request& request, const Match& match,
+                                             const RouteRow& row) const {
   if (options_.filter_unprintable && !is_printable(request.path)) return text_response(400, "");
   if (!cross_origin_allowed_ && is_rebound(request, options_.host_names)) {
     return text_response(
@@ -299,7 +297,7 @@ std::optional<Response> Router::answer_early(const Request& request, const Match
   }
   if (match.route == nullptr) return answer_unrouted(request);
   if (!request.query_valid) {
-    if (is_own_route(request.path)) {
+    if (row.has(Trait::extension)) {
       return text_response(400, "The query cannot be parsed: write % as %25, and ; as %3B");
     }
     Response unparsable;
@@ -312,7 +310,7 @@ std::optional<Response> Router::answer_early(const Request& request, const Match
   if (!allows(*match.route, request.method)) {
     std::string text = "method " + request.method_text + " not allowed";
     const std::string& end = match.route->suffix;
-    if (!end.empty() && is_own_route(request.path)) text += ", and no name may end in " + end;
+    if (!end.empty() && row.has(Trait::extension)) text += ", and no name may end in " + end;
     Response response =
         request.method == Method::options ? empty_response() : text_response(405, text);
     response.set_header("Allow", allowed_methods(*match.route));
@@ -327,10 +325,12 @@ std::optional<Response> Router::answer_early(const Request& request, const Match
                          "http_config.host_names; to allow every site, set the response header "
                          "Access-Control-Allow-Origin in http_config.response_headers");
   }
-  if (std::string refusal = parameter_refusal(request); !refusal.empty()) {
+  if (std::string refusal = parameter_refusal(request, row); !refusal.empty()) {
     return text_response(400, std::move(refusal));
   }
-  if (is_write(request.method) && !match.route->takes_fence && request.has_parameter("fence")) {
+  // An agent forwards a request for a route that it does not know, and the server decides.
+  if (is_write(request.method) && row.method == request.method && row.has(Trait::unfenced) &&
+      request.has_parameter("fence")) {
     return text_response(400, "this endpoint does not support ?fence; nothing was changed");
   }
   return std::nullopt;
@@ -391,7 +391,8 @@ std::uint64_t Router::body_limit(const Request& head) const {
 /// None for what is answered without a handler: it is not worth a file.
 std::shared_ptr<BodySink> Router::body_sink(const Request& head) const {
   const Match match = find(head.path, head.method);
-  if (match.route == nullptr || !match.route->make_sink || answer_early(head, match)) {
+  if (match.route == nullptr || !match.route->make_sink ||
+      answer_early(head, match, route_of(head))) {
     return nullptr;
   }
   return match.route->make_sink(head);

@@ -8,17 +8,21 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "api/admission/admission.h"
 #include "api/http/server.h"
 #include "api/rest/encoding_cache.h"
 #include "api/rest/origins.h"
+#include "api/rest/route_index.h"
 #include "base/core/result.h"
 #include "base/run/loop.h"
 
 namespace conclave::api {
+
+// These are in routes.h, which changes with every route.
+class RouteRow;
+enum class BodyKind : std::uint8_t;
 
 /// `rest` is the path after the route's prefix, decoded once ("web" of /v1/health/service/web; may
 /// contain slashes).
@@ -37,9 +41,19 @@ struct Route {
   std::string body_limit_setting = {};
   /// Makes the sink for the body; nullptr = it is kept in memory.
   std::function<std::shared_ptr<BodySink>(const Request& head)> make_sink = {};
-  /// Its writes can depend on a lock. Others refuse `?fence`, so that nobody relies on it in vain.
-  bool takes_fence = false;
 };
+
+/// Returns a route with the pattern and the method of the row.
+Route route_for(const RouteRow& row, HandlerFunction handler);
+
+/// The largest body of each kind, in bytes.
+struct BodyLimits {
+  std::uint64_t kv_value = 0;
+  std::uint64_t transaction = 0;
+  std::uint64_t import = 0;
+  std::uint64_t archive = 0;
+};
+void limit_body(Route& route, BodyKind kind, const BodyLimits& limits);
 
 struct RouterOptions {
   bool pretty_always = false;                      ///< Dev mode.
@@ -95,13 +109,12 @@ class Router final : public HttpServer::Handler {
     const Route* route = nullptr;
     std::string_view rest;
   };
-  /// The route with the longest matching pattern; of several with the same pattern, the one that
-  /// allows `method`, if any does.
   Match find(std::string_view path, Method method) const;
   /// handle() after admission.
   Task<Response> dispatch(Request request);
   /// The answer if no handler is needed: unknown path, wrong method, blocked endpoint, ...
-  std::optional<Response> answer_early(const Request& request, const Match& match) const;
+  std::optional<Response> answer_early(const Request& request, const Match& match,
+                                       const RouteRow& row) const;
   Task<Response> answer(Response response, Form form);
   /// Runs the handler on `loop` (nullptr = here). A coroutine of its own, so that the request is
   /// not kept in two frames.
@@ -115,8 +128,7 @@ class Router final : public HttpServer::Handler {
   Admit admit_;
   RouterOptions options_;
   std::vector<Route> routes_;
-  /// Routes by the word after /v1/, longest pattern first: indexes into routes_.
-  std::unordered_map<std::string, std::vector<std::size_t>> families_;
+  RouteIndex index_;
   std::vector<AddressRange> writers_;
   /// Header lines of every response, without and with nosniff.
   SharedBody headers_;

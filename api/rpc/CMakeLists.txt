@@ -1,1 +1,2 @@
-conclave_library(DEPS base_core base_run base_net api_model api_codec api_query api_http fmt::fmt)
+conclave_library(
+  DEPS base_core base_run base_net api_model api_codec api_query api_http api_rest fmt::fmt)

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "api/rest/routes.h"
 #include "api/rpc/forwarded.h"
 
 namespace conclave::api {
@@ -15,10 +16,7 @@ bool may_be_repeated(const Request& request) {
 }
 
 bool waits_in_line(const Request& request) {
-  if (request.method != Method::put) return false;
-  const std::string_view path = request.path;
-  return (path.starts_with("/v1/lock/") && !path.ends_with("/renew")) ||
-         (path.starts_with("/v1/queue/") && path.ends_with("/take"));
+  return request.method == Method::put && has_trait(request, Trait::waits);
 }
 
 std::optional<Nanos> wait_of(const Request& request, const WaitLimits& limits) {

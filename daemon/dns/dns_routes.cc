@@ -186,11 +186,11 @@ Task<api::Response> look(ServerContext* context, Requester requester, api::Reque
 
 /// Asked by nodes of the cluster, for everybody who may ask their DNS, with a token of theirs.
 constexpr Endpoint dns_endpoints[] = {
-    {api::Method::get, "/v1/internal/dns/service/", look<Kind::service>, Permission::parts},
-    {api::Method::get, "/v1/internal/dns/node/", look<Kind::node>, Permission::parts},
-    {api::Method::get, "/v1/internal/dns/query/", look<Kind::query>, Permission::parts},
-    {api::Method::get, "/v1/internal/dns/owner/", look<Kind::owner>, Permission::parts},
-    {api::Method::get, "/v1/internal/dns/failover/", look_nearest, Permission::parts},
+    {{api::Method::get, "/v1/internal/dns/service/"}, look<Kind::service>},
+    {{api::Method::get, "/v1/internal/dns/node/"}, look<Kind::node>},
+    {{api::Method::get, "/v1/internal/dns/query/"}, look<Kind::query>},
+    {{api::Method::get, "/v1/internal/dns/owner/"}, look<Kind::owner>},
+    {{api::Method::get, "/v1/internal/dns/failover/"}, look_nearest},
 };
 
 }  // namespace

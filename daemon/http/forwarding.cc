@@ -1,12 +1,12 @@
 #include "daemon/http/forwarding.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "api/audit/entry.h"
 #include "api/http/body_stream.h"
 #include "api/model/agent_catalog.h"
 #include "api/rest/respond.h"
+#include "api/rest/routes.h"
 #include "api/rpc/forwarded.h"
 #include "api/rpc/repeat.h"
 #include "base/core/reason_text.h"
@@ -14,7 +14,7 @@
 #include "base/run/run_on.h"
 #include "base/run/sharing/memory_budget.h"
 #include "base/run/sleep.h"
-#include "daemon/http/routes.h"
+#include "daemon/http/context.h"
 #include "daemon/members/join_rules.h"
 #include "daemon/request/contact.h"
 
@@ -26,10 +26,6 @@ constexpr Nanos leader_poll_interval = std::chrono::milliseconds(50);
 constexpr Nanos call_timeout = std::chrono::seconds(35);
 
 constexpr Nanos relayed_wait_max = std::chrono::seconds(20);
-
-constexpr std::string_view relayed_paths[] = {
-    "/v1/kv/",   "/v1/session/", "/v1/catalog/",    "/v1/health/",       "/v1/pick/",
-    "/v1/query", "/v1/event/",   "/v1/coordinate/", "/v1/internal/dns/", "/v1/internal/acl/grant"};
 
 bool is_from_own_host(const api::Request& request) {
   return request.header(api::asked_node_header).empty() && request.header(forwarded_mark).empty() &&
@@ -70,14 +66,6 @@ std::string node_of(const api::Request& request, const api::RpcPeer& caller) {
   return place.empty() ? caller.node_id : std::string(place.substr(0, place.find(' ')));
 }
 
-/// Whether the response may be a long list, which every node accepts as a stream.
-bool asks_for_list(const api::Request& request) {
-  constexpr std::string_view paths[] = {"/v1/kv/", "/v1/catalog/", "/v1/health/"};
-  return api::is_read(request) && std::ranges::any_of(paths, [&](std::string_view path) {
-           return request.path.starts_with(path);
-         });
-}
-
 /// Sends a large list as fast as the caller reads it, so that it is not copied whole for each
 /// caller. Meanwhile it counts for the caller, whose host's requests wait if it holds too much. The
 /// connection of a node cannot be closed for its clients, so far beyond the budget a read fails.
@@ -102,7 +90,8 @@ Task<Result<api::RpcReply>> answer_call(std::shared_ptr<const Answering> with, a
   if (!call.node.empty()) {
     call.request.headers.push_back({std::string(api::asked_node_id_header), caller.node_id});
   }
-  const bool needs_leader = !call.request.path.starts_with("/v1/operator/clients/");
+  const api::RouteRow& route = api::route_of(call.request);
+  const bool needs_leader = !route.has(api::Trait::leaderless);
   const bool may_go_elsewhere = !call.node.empty() && !api::is_read(call.request) && needs_leader;
   const bool is_counted = may_go_elsewhere && !call.request.has_parameter("wait");
   if (is_counted) ++with->writes;
@@ -113,10 +102,9 @@ Task<Result<api::RpcReply>> answer_call(std::shared_ptr<const Answering> with, a
   // A request from a server is served here; one from an agent may be forwarded to the leader.
   if (call.node.empty()) call.request.headers.push_back({std::string(forwarded_mark), "1"});
   const bool takes_body = !call.request.header(api::takes_body_header).empty();
-  const bool is_list = asks_for_list(call.request);
   api::Response response = co_await with->answer(std::move(call.request), end);
   if (is_counted) --with->writes;
-  if (takes_body && is_list) send_in_pieces(response, caller);
+  if (takes_body && route.has(api::Trait::listing)) send_in_pieces(response, caller);
   if (!takes_body) {
     if (const auto* stream = std::get_if<std::unique_ptr<api::BodyStream>>(&response.body)) {
       end->on_abandoned([body = stream->get()] { body->client_gone(); });
@@ -196,16 +184,8 @@ Task<Result<api::Response>> LeaderForwarder::call(std::string address, std::stri
   co_return response;
 }
 
-api::HandlerFunction relayed_while_stalled(const Endpoint& endpoint,
-                                           const api::HandlerFunction& here,
-                                           ServerContext& context) {
-  const auto covers = [&](std::string_view path) {
-    return std::string_view(endpoint.path).starts_with(path);
-  };
-  // A renewal reads the session that it returns.
-  const bool reads = endpoint.method == api::Method::get || covers("/v1/session/renew/");
-  if (!reads || std::ranges::none_of(relayed_paths, covers)) return here;
-  return [here, at = &context](api::Request request, std::string rest) {
+api::HandlerFunction relayed_while_stalled(api::HandlerFunction here, ServerContext& context) {
+  return [here = std::move(here), at = &context](api::Request request, std::string rest) {
     if (!is_stalled(at->replica) || !is_from_own_host(request))
       return here(std::move(request), std::move(rest));
     return at->forwarder.relay_read(std::move(request), at->settings->node_name,

@@ -54,15 +54,12 @@ class LeaderForwarder {
   const Nanos hold_timeout_;
 };
 
-struct Endpoint;
 struct ServerContext;
 
 /// A stalled server is to its own host what an agent is: it passes the reads that the host's
 /// programs, agent and DNS need to the leader. Other nodes get an error instead, and move to
-/// another server. Returns `here` itself for all other endpoints.
-api::HandlerFunction relayed_while_stalled(const Endpoint& endpoint,
-                                           const api::HandlerFunction& here,
-                                           ServerContext& context);
+/// another server.
+api::HandlerFunction relayed_while_stalled(api::HandlerFunction here, ServerContext& context);
 
 /// Serves a forwarded request; the response is never parked. `end` reports whether the caller is
 /// still waiting. Called and resumed on the handler's loop.

@@ -65,11 +65,11 @@ Task<api::Response> release_for_agent(ServerContext* context, Requester requeste
 }
 
 constexpr Endpoint lock_call_endpoints[] = {
-    {api::Method::put, api::open_lease_path, open_for_agent, Permission::none},
-    {api::Method::put, api::renew_lease_path, renew_for_agent, Permission::none},
-    {api::Method::get, api::watch_hold_path, watch_for_agent, Permission::parts},
-    {api::Method::put, api::confirm_hold_path, confirm_for_agent, Permission::parts},
-    {api::Method::put, api::release_hold_path, release_for_agent, Permission::parts},
+    {{api::Method::put, api::open_lease_path}, open_for_agent},
+    {{api::Method::put, api::renew_lease_path}, renew_for_agent},
+    {{api::Method::get, api::watch_hold_path}, watch_for_agent},
+    {{api::Method::put, api::confirm_hold_path}, confirm_for_agent},
+    {{api::Method::put, api::release_hold_path}, release_for_agent},
 };
 
 }  // namespace

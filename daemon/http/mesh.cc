@@ -141,18 +141,17 @@ Task<api::Response> read_placeholder_leaf(ServerContext* context, Requester requ
 
 void add_mesh_routes(api::Router& router, ServerContext& context) {
   using enum api::Method;
-  using enum Permission;
   static constexpr Endpoint endpoints[] = {
-      {get, "/v1/agent/connect/ca/leaf/", read_placeholder_leaf, parts},
-      {get, "/v1/catalog/connect/", list_mesh_instances, parts},
-      {get, "/v1/catalog/gateway-services/", list_mesh_instances, parts},
-      {get, "/v1/health/connect/", list_mesh_instances, parts},
-      {get, "/v1/health/ingress/", list_mesh_instances, parts},
-      {put, "/v1/config", refuse_config_entry, none, Scope::any},
-      {get, "/v1/config/", read_config_entries, parts},
-      {get, "/v1/connect/intentions", list_mesh_objects, parts},
-      {get, "/v1/exported-services", list_mesh_objects, parts},
-      {get, "/v1/peerings", list_mesh_objects, parts},
+      {{get, "/v1/agent/connect/ca/leaf/"}, read_placeholder_leaf},
+      {{get, "/v1/catalog/connect/"}, list_mesh_instances},
+      {{get, "/v1/catalog/gateway-services/"}, list_mesh_instances},
+      {{get, "/v1/health/connect/"}, list_mesh_instances},
+      {{get, "/v1/health/ingress/"}, list_mesh_instances},
+      {{put, "/v1/config"}, refuse_config_entry},
+      {{get, "/v1/config/"}, read_config_entries},
+      {{get, "/v1/connect/intentions"}, list_mesh_objects},
+      {{get, "/v1/exported-services"}, list_mesh_objects},
+      {{get, "/v1/peerings"}, list_mesh_objects},
   };
   add_endpoints(router, context, endpoints);
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "api/codec/json_string.h"
+#include "api/rest/routes.h"
 #include "api/rest/token.h"
 #include "api/rpc/forwarded.h"
 #include "base/core/parse_bool.h"
@@ -44,8 +45,7 @@ Result<void> check_enterprise(const api::Request& request) {
 void allow_stale_discovery(const api::Request& request, const ServerSettings& settings,
                            api::ReadOptions& options) {
   if (settings.discovery_max_stale <= Nanos{} || request.has_parameter("leader")) return;
-  const std::string_view path = request.path;
-  const bool discovers = path.starts_with("/v1/catalog/") || path.starts_with("/v1/health/");
+  const bool discovers = api::has_trait(request, api::Trait::discovery);
   if (!discovers || options.mode != api::Consistency::standard) return;
   options.mode = api::Consistency::stale;
   options.max_stale = settings.discovery_max_stale;

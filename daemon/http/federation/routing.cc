@@ -1,6 +1,6 @@
 #include "daemon/http/federation/routing.h"
 
-#include <algorithm>
+#include <utility>
 
 #include "api/audit/entry.h"
 #include "api/codec/reader.h"
@@ -9,6 +9,7 @@
 #include "api/locks/remote_locks.h"
 #include "api/query/options.h"
 #include "api/rest/respond.h"
+#include "api/rest/routes.h"
 #include "api/rest/token.h"
 #include "api/rpc/cancel_relay.h"
 #include "api/rpc/repeat.h"
@@ -18,11 +19,6 @@
 
 namespace conclave::daemon {
 namespace {
-
-/// The routes whose result depends on one service only, which the rest of the path names.
-constexpr std::string_view mirrored_routes[] = {"/v1/health/service/", "/v1/health/checks/",
-                                                "/v1/catalog/service/", "/v1/internal/dns/service/",
-                                                "/v1/internal/query/"};
 
 struct NamedDatacenter {
   std::string datacenter;
@@ -72,7 +68,7 @@ Task<api::Response> pass_on(ServerContext* context, api::Request request) {
     request.body = std::move(*body);
   }
   if (auto* entry = std::exchange(request.audit, nullptr)) entry->is_forwarded = true;
-  if (request.path == "/v1/stream") {
+  if (api::has_trait(request, api::Trait::endless)) {
     move_event_headers(request);
     // The other datacenter does not get the agent's ID, but must know that an agent will resume.
     if (!request.header(api::asked_node_id_header).empty())
@@ -97,9 +93,8 @@ Task<api::Response> pass_on(ServerContext* context, api::Request request) {
   co_return relay.explain(co_await send(std::move(request), relay.call()));
 }
 
-bool use_mirror(ServerContext& context, std::string_view route, const std::string& rest,
-                api::Request& request) {
-  if (std::ranges::count(mirrored_routes, route) == 0 || request.has_parameter("at")) return false;
+bool use_mirror(ServerContext& context, const std::string& rest, api::Request& request) {
+  if (request.has_parameter("at")) return false;
   const auto options = read_options(request, *context.settings);
   const Requester requester = requester_of(request, *context.settings);
   if (!options || options->mode != api::Consistency::stale || requester.is_remote) return false;

@@ -18,10 +18,9 @@ bool is_for_elsewhere(const ServerContext& context, const api::Request& request)
 /// Sends such a request there. A request that came from another datacenter is refused.
 Task<api::Response> pass_on(ServerContext* context, api::Request request);
 
-/// Whether a local mirror answers such a request. If so, it is marked for the handler. `rest`: the
-/// path after `route`.
-bool use_mirror(ServerContext& context, std::string_view route, const std::string& rest,
-                api::Request& request);
+/// Whether a local mirror answers such a request for a mirrored route. If so, the request is marked
+/// for the handler. `rest` is the variable part of its path.
+bool use_mirror(ServerContext& context, const std::string& rest, api::Request& request);
 
 /// For a body that could not be accepted: passes the request on if that is because it names another
 /// datacenter.

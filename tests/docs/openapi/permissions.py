@@ -5,10 +5,9 @@ import pathlib
 import re
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-SERVER_ROUTE = re.compile(r'\{(?P<method>\w+), "(?P<path>/v1/[^"]*)",\s+[\w:]+,\s+(?P<need>\w+)')
-AGENT_ROUTE = re.compile(r'\{"(?P<path>/v1/[^"]*)", (?P<method>\w+),\s+\w+,\s+(?P<need>\w+)')
-TABLES = {"daemon/http/routes.cc": SERVER_ROUTE, "daemon/http/mesh.cc": SERVER_ROUTE,
-          "agent/http/routes.cc": AGENT_ROUTE}
+ROUTE = r'\{(?P<method>\w+), "(?P<path>/v1/[^"]*)"\}?,\s+\w+,\s+(?P<need>\w+)'
+# The agent's own permissions replace those of its rows in the first table.
+TABLES = ("api/rest/routes.h", "agent/http/routes.cc")
 # For routes whose handler authorizes each object, the tables name no permission. The first pattern
 # that matches the path after /v1/ applies, and {0} is "read" for a GET, otherwise "write".
 PER_OBJECT = (
@@ -39,8 +38,8 @@ def routed(path):
 @functools.cache
 def declared():
     return {(row["method"].replace("del", "delete").upper(), row["path"]): row["need"]
-            for name, pattern in TABLES.items()
-            for row in pattern.finditer((ROOT / name).read_text(encoding="utf-8"))}
+            for name in TABLES
+            for row in re.finditer(ROUTE, (ROOT / name).read_text(encoding="utf-8"))}
 
 
 def needed(method, path):

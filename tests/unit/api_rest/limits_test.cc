@@ -6,7 +6,6 @@
 #include "api/admission/request_limits.h"
 #include "api/rest/audited.h"
 #include "api/rest/origins.h"
-#include "api/rest/urgency.h"
 #include "base/run/sleep.h"
 
 namespace conclave::api {
