@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "agent/link/stall_detector.h"
+#include "base/core/backoff.h"
 #include "base/run/log.h"
 
 namespace conclave::agent {
 namespace {
 
-constexpr Nanos back_off_min = std::chrono::milliseconds(200);
-constexpr Nanos back_off_max = std::chrono::seconds(4);
+constexpr Backoff connect_backoff{std::chrono::milliseconds(200), std::chrono::seconds(4)};
 constexpr Nanos::rep stretch_max = 3;
 
 /// Between 0 and `most`, at random.
@@ -92,10 +92,8 @@ Task<JobResult> Link::connect() {
     if (servers_.addresses().size() < 2) break;
   }
   if (servers_.addresses().empty()) why_.clear();
-  const Nanos longest = std::min(back_off_max, back_off_min * (1 << std::min(failures_, 5u)));
-  ++failures_;
   co_return JobResult(fail(ErrorCode::io, why_.empty() ? "no servers are known" : why_),
-                      with_spread(longest, rng_));
+                      with_spread(connect_backoff.delay(++failures_), rng_));
 }
 
 /// True if the agent uses that server from now on.

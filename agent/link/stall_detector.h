@@ -3,12 +3,12 @@
 /// Marks a server as suspect while its response is overdue. Each time costs the server a ping and a
 /// renewal, and it may only be busy, so the intervals double. Internal to agent/link.
 
-#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "agent/link/link.h"
+#include "base/core/backoff.h"
 #include "base/run/sleep.h"
 
 namespace conclave::agent {
@@ -32,7 +32,8 @@ class Link::StallDetector {
       const auto again = weak.lock();
       if (error || !again) return;
       link.suspect(server);
-      wait(link, again, server, std::min(2 * interval, backoff_max * link.patience()));
+      const Backoff backoff{link.patience(), backoff_max * link.patience()};
+      wait(link, again, server, backoff.after(interval));
     });
   }
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/core/assert.h"
+#include "base/core/backoff.h"
 #include "base/run/log.h"
 
 namespace conclave {
@@ -101,7 +102,8 @@ void Job::finish(JobRun run, const JobResult& result) {
   } else {
     note_failure(result.done.error());
   }
-  wake(result.next_in.value_or(result.done ? spec_.period : backoff_));
+  const Backoff backoff{std::min(spec_.period, first_backoff_max), spec_.backoff_max};
+  wake(result.next_in.value_or(result.done ? spec_.period : backoff.delay(status_.consecutive_failures)));
 }
 
 void Job::note_failure(const Error& error) {
@@ -109,8 +111,6 @@ void Job::note_failure(const Error& error) {
   const bool is_first = status_.consecutive_failures++ == 0;
   const bool is_new = std::exchange(status_.last_error, error) != error;
   if (is_first) failing_since_ = now;
-  backoff_ = std::min(is_first ? std::min(spec_.period, first_backoff_max) : 2 * backoff_,
-                      spec_.backoff_max);
   ++status_.failures;
   status_.failing_for = now - failing_since_;
   status_.last_error_at = runner_.clock().wall_now();

@@ -54,7 +54,6 @@ class Job {
   JobStatus status_;
   std::uint64_t generation_ = 0;  ///< Counts the scopes that have ended.
   bool is_stopped_ = false;
-  Nanos backoff_{};
   // These three are boot times.
   Nanos due_at_ = when_woken;
   Nanos failing_since_{};

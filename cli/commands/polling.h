@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <thread>
 
+#include "base/core/backoff.h"
 #include "base/run/clock.h"
 
 namespace conclave::cli {
@@ -22,14 +23,13 @@ struct Polling {
 /// announce the next attempt.
 auto poll_while(const Polling& polling, auto attempt, auto repeats) {
   const Nanos began = system_clock().boot_now();
-  Nanos pause = polling.pause;
+  const Backoff backoff{polling.pause, polling.pause_max};
   for (std::uint64_t attempts = 1;; ++attempts) {
     auto result = attempt();
     const Nanos elapsed = system_clock().boot_now() - began;
     const bool is_last = attempts >= polling.attempts_max || elapsed >= polling.timeout;
     if (is_last || !repeats(result)) return result;
-    std::this_thread::sleep_for(std::min(pause, polling.timeout - elapsed));
-    pause = std::min(2 * pause, polling.pause_max);
+    std::this_thread::sleep_for(std::min(backoff.delay(attempts), polling.timeout - elapsed));
   }
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/backoff.h"
 #include "base/net/dial.h"
 #include "base/run/clock.h"
 #include "base/run/log.h"
@@ -101,7 +102,7 @@ void PeerLink::ensure_running() {
 Nanos PeerLink::next_backoff() {
   const Nanos least = Milliseconds(setting_->options.backoff_ms_min);
   const Nanos most = Milliseconds(setting_->options.backoff_ms_max);
-  backoff_ = std::clamp(backoff_ * 2, least, most);
+  backoff_ = Backoff{least, most}.after(backoff_);
   const auto half = static_cast<std::uint64_t>(backoff_.count() / 2);
   return Nanos{static_cast<std::int64_t>(half + setting_->rng.below(half + 1))};
 }

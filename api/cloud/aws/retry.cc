@@ -1,12 +1,13 @@
 #include "api/cloud/aws/retry.h"
 
+#include "base/core/backoff.h"
 #include "base/run/sleep.h"
 
 namespace conclave::api::aws {
 namespace {
 
-constexpr int call_attempts_max = 4;
-constexpr Nanos first_retry_delay = std::chrono::milliseconds(200);
+constexpr std::uint64_t call_attempts_max = 4;
+constexpr Backoff call_backoff{std::chrono::milliseconds(200), std::chrono::milliseconds(800)};
 
 bool is_passing_fault(const ClientResponse& response) {
   // STS throttles with the status 400.
@@ -17,13 +18,11 @@ bool is_passing_fault(const ClientResponse& response) {
 }  // namespace
 
 Task<Result<ClientResponse>> call_with_retries(Loop* loop, ClientRequest request) {
-  Nanos delay = first_retry_delay;
-  for (int attempt = 1;; ++attempt) {
+  for (std::uint64_t attempt = 1;; ++attempt) {
     Result<ClientResponse> response = co_await http_call(*loop, request);
     if (!response || !is_passing_fault(*response) || attempt == call_attempts_max)
       co_return response;
-    co_await sleep_for(*loop, delay);
-    delay *= 2;
+    co_await sleep_for(*loop, call_backoff.delay(attempt));
   }
 }
 

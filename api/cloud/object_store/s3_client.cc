@@ -12,6 +12,7 @@
 #include "api/http/target.h"
 #include "api/http/url.h"
 #include "base/core/assert.h"
+#include "base/core/backoff.h"
 #include "base/core/hash.h"
 #include "base/core/openssl_ptr.h"
 #include "base/core/text.h"
@@ -150,7 +151,7 @@ Result<std::string> S3Client::call(const S3Request& request) {
   CONCLAVE_TRY_ASSIGN(auto headers, digest_headers(request, cancellation_));
   if (request.method == "PUT") add_upload_headers(destination_, headers);
   const Nanos patient_until = system_clock().boot_now() + timing_.throttled_max;
-  Nanos backoff = timing_.backoff;
+  const Backoff backoff{timing_.backoff, std::max(backoff_max, timing_.backoff)};
   for (int count = 1;; ++count) {
     CONCLAVE_TRY(cancellation_.check());
     CONCLAVE_TRY_ASSIGN(const Access access, find_access());
@@ -162,8 +163,8 @@ Result<std::string> S3Client::call(const S3Request& request) {
     if (count >= timing_.attempts_max && !goes_on) {
       return fail(fmt::format("{} attempts failed", count), made.body.error());
     }
-    CONCLAVE_TRY(pause(backoff + backoff * static_cast<int>(random_u64() % 50) / 100));
-    backoff = std::min(2 * backoff, std::max(backoff_max, timing_.backoff));
+    const Nanos delay = backoff.delay(static_cast<std::uint64_t>(count));
+    CONCLAVE_TRY(pause(delay + delay * static_cast<int>(random_u64() % 50) / 100));
   }
 }
 
