@@ -8,10 +8,10 @@
 
 #include "agent/dns/finding_record.h"
 #include "agent/dns/finding_request.h"
+#include "agent/link/query_loop.h"
 #include "api/http/body_stream.h"
 #include "api/http/target.h"
 #include "base/core/assert.h"
-#include "base/core/text.h"
 #include "base/run/run_on.h"
 #include "base/run/sleep.h"
 
@@ -20,13 +20,6 @@ namespace {
 
 /// How long one wait for a server lasts.
 constexpr Nanos server_wait = std::chrono::minutes(1);
-
-std::uint64_t number_in(const api::Response& response, std::string_view name) {
-  for (const api::Header& header : response.headers) {
-    if (equal_ignoring_case(header.name, name)) return parse_u64(header.value).value_or(0);
-  }
-  return 0;
-}
 
 bool is_part(const Result<Finding>& finding) {
   if (!finding) return false;
@@ -94,7 +87,10 @@ void LinkDirectory::keep(const Subject& subject, std::string target, std::uint64
   const auto watch = std::make_shared<Watch>();
   watch->target = std::move(target);
   watch->wait = subject.kind == Subject::Kind::query ? options_.query_wait : options_.wait;
-  watch->index = index;
+  watch->query.policy = {.pause = options_.pause_min,
+                         .retry = {options_.retry_after},
+                         .restarts_after_failure = false};
+  watch->query.index = index;
   place->second.watch = watch;
   main_.post([this, subject, watch] {
     if (!watch->over) main_.spawn("dns watch", keep_fresh(subject, watch));
@@ -157,9 +153,9 @@ Task<Result<LinkDirectory::ServerAnswer>> LinkDirectory::ask(std::string target)
 }
 
 Result<LinkDirectory::ServerAnswer> LinkDirectory::read_answer(api::Response response) {
-  const std::uint64_t index = number_in(response, "X-Consul-Index");
-  const Nanos contact =
-      clock_.boot_now() - std::chrono::milliseconds(number_in(response, "X-Consul-LastContact"));
+  const std::uint64_t index = agent::header_number(response, "X-Consul-Index");
+  const Nanos contact = clock_.boot_now() - std::chrono::milliseconds(agent::header_number(
+                                                response, "X-Consul-LastContact"));
   CONCLAVE_TRY_ASSIGN(std::string body, finding_in(std::move(response)));
   if (contact.count() > contact_.load(std::memory_order_relaxed)) {
     contact_.store(contact.count(), std::memory_order_relaxed);
@@ -169,34 +165,42 @@ Result<LinkDirectory::ServerAnswer> LinkDirectory::read_answer(api::Response res
 
 Task<void> LinkDirectory::keep_fresh(Subject subject, std::shared_ptr<Watch> watch) {
   watches_.insert(watch);
-  while (!stopped_ && !watch->over) {
-    api::Request request = request_for(fmt::format("{}&index={}&wait={}", watch->target,
-                                                   watch->index, format_duration(watch->wait)));
-    watch->cancel = std::make_shared<api::CallCancel>();
-    Result<ServerAnswer> answer = read_answer(
-        co_await api::whole_response(co_await link_.call_until(std::move(request), watch->cancel)));
-    watch->cancel = nullptr;
-    if (stopped_ || watch->over) break;
-    const bool moved = std::exchange(watch->moved, false);
-    if (!answer && answer.error().code == ErrorCode::denied) {
-      dns_loop_.post([this, subject, watch] { forget(subject, watch.get()); });
-      break;
-    }
-    if (!answer) {
-      if (!moved) co_await wait_to_retry();
-      continue;
-    }
-    const Nanos pause = pause_after(answer->body.size());
-    if (answer->index != watch->index) {
-      const bool rose = answer->index > watch->index;
-      watch->index = answer->index;
-      dns_loop_.post([this, subject, watch, rose, answer = std::move(*answer)]() mutable {
-        take_news(subject, watch.get(), std::move(answer), rose);
-      });
-    }
-    co_await sleep_for(main_, pause);
-  }
+  Timer timer(main_.executor());
+  co_await agent::run_query_loop(&watch->query, &timer, [&] { return query_once(subject, watch); });
   watches_.erase(watch);
+}
+
+Task<std::optional<api::QueryOutcome>> LinkDirectory::query_once(Subject subject,
+                                                                 std::shared_ptr<Watch> watch) {
+  if (stopped_ || watch->over) co_return std::nullopt;
+  const std::uint64_t sent_index = watch->query.index;
+  api::Request request = request_for(
+      fmt::format("{}&index={}&wait={}", watch->target, sent_index, format_duration(watch->wait)));
+  watch->cancel = std::make_shared<api::CallCancel>();
+  Result<ServerAnswer> answer = read_answer(
+      co_await api::whole_response(co_await link_.call_until(std::move(request), watch->cancel)));
+  watch->cancel = nullptr;
+  if (stopped_ || watch->over) co_return std::nullopt;
+  const bool moved = std::exchange(watch->moved, false);
+  if (!answer && answer.error().code == ErrorCode::denied) {
+    dns_loop_.post([this, subject, watch] { forget(subject, watch.get()); });
+    co_return std::nullopt;
+  }
+  if (!answer && moved) co_return api::QueryOutcome::interrupted();
+  if (!answer) {
+    // The delay begins only once there is a server, so that it spreads the queries out.
+    if (!link_.is_connected()) co_await link_.wait_for_server(server_wait);
+    co_return api::QueryOutcome::failure(rng_.next());
+  }
+  const auto outcome = api::QueryOutcome::result(
+      answer->index, Nanos(std::chrono::seconds(1)) * answer->body.size() / options_.bytes_per_s);
+  if (answer->index != sent_index) {
+    const bool rose = answer->index > sent_index;
+    dns_loop_.post([this, subject, watch, rose, answer = std::move(*answer)]() mutable {
+      take_news(subject, watch.get(), std::move(answer), rose);
+    });
+  }
+  co_return outcome;
 }
 
 /// Repeats the queries at the new server: the old one may no longer receive changes.
@@ -206,17 +210,6 @@ void LinkDirectory::follow_link() {
     watch->moved = true;
     watch->cancel_call();
   }
-}
-
-/// Spreads the queries out when servers return.
-Task<void> LinkDirectory::wait_to_retry() {
-  if (!link_.is_connected()) co_await link_.wait_for_server(server_wait);
-  const auto most = static_cast<std::uint64_t>(options_.retry_after.count());
-  co_await sleep_for(main_, options_.retry_after + Nanos(rng_.below(most)));
-}
-
-Nanos LinkDirectory::pause_after(std::size_t bytes) const {
-  return options_.pause_min + Nanos(std::chrono::seconds(1)) * bytes / options_.bytes_per_s;
 }
 
 }  // namespace conclave::dns

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -20,6 +21,7 @@
 #include "agent/dns/directory.h"
 #include "agent/link/link.h"
 #include "api/http/message.h"
+#include "api/query/blocking_query.h"
 #include "api/rpc/lasting_calls.h"
 #include "base/core/rng.h"
 #include "base/run/clock.h"
@@ -74,7 +76,7 @@ class LinkDirectory final : public Directory {
   struct Watch {
     std::string target;
     Nanos wait{};
-    std::uint64_t index = 0;
+    api::BlockingQuery query{};
     std::shared_ptr<api::CallCancel> cancel;  ///< nullptr if no call is active.
     bool over = false;
     bool moved = false;  ///< The link has left the server that has the call.
@@ -103,10 +105,9 @@ class LinkDirectory final : public Directory {
   api::Request request_for(std::string_view target) const;
   Task<Result<ServerAnswer>> ask(std::string target);
   Task<void> keep_fresh(Subject subject, std::shared_ptr<Watch> watch);
+  Task<std::optional<api::QueryOutcome>> query_once(Subject subject, std::shared_ptr<Watch> watch);
   void follow_link();
-  Task<void> wait_to_retry();
   Result<ServerAnswer> read_answer(api::Response response);
-  Nanos pause_after(std::size_t bytes) const;
 
   Loop& main_;
   Loop& dns_loop_;

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "agent/link/query_loop.h"
 #include "agent/link/shared_queries.h"
 #include "api/http/body_stream.h"
 #include "api/http/target.h"
@@ -15,18 +16,10 @@ namespace conclave::agent {
 namespace {
 
 constexpr Nanos refresh_wait = std::chrono::minutes(5);
-/// Retry interval for a cache entry whose refresh failed.
-constexpr Nanos retry_after = std::chrono::seconds(2);
-/// Minimum interval between refreshes of a cache entry that changes constantly.
-constexpr Nanos refresh_period = std::chrono::milliseconds(100);
+constexpr api::QueryPolicy refresh_policy{.pause = std::chrono::milliseconds(100),
+                                          .retry = {std::chrono::seconds(2)},
+                                          .restarts_after_failure = false};
 constexpr std::int64_t seconds_max = 1'000'000'000;
-
-std::string_view header_of(const api::Response& response, std::string_view name) {
-  for (const api::Header& header : response.headers) {
-    if (equal_ignoring_case(header.name, name)) return header.value;
-  }
-  return {};
-}
 
 /// The target with or without some parameters.
 std::string rebuilt(const api::Request& request, std::string_view more) {
@@ -52,7 +45,7 @@ struct ReadCache::View {
   std::string identity;
   api::Request request;  ///< Without ?cached.
   api::Response kept;    ///< With a shared body.
-  std::string index;
+  api::BlockingQuery query{refresh_policy};
   Nanos confirmed_at{};  ///< When a server last confirmed it.
   bool waits = false;    ///< A blocking query is at a server, which will tell of a change.
   Nanos asked_at{};
@@ -95,16 +88,16 @@ struct ReadCache::State {
   }
   /// False: the response cannot be cached, and is unchanged.
   bool keep(View& view, api::Response& response) {
-    const std::string_view index = header_of(response, "X-Consul-Index");
+    const std::uint64_t index = header_number(response, "X-Consul-Index");
     auto* text = std::get_if<std::string>(&response.body);
-    if (response.status != 200 || index.empty() || text == nullptr) return false;
+    if (response.status != 200 || index == 0 || text == nullptr) return false;
     const std::uint64_t size = text->size();
     if (size > options.view_bytes_max || bytes - view.bytes + size > options.bytes_max) {
       return false;
     }
     bytes += size - view.bytes;
     view.bytes = size;
-    view.index = index;
+    view.query.index = index;
     view.confirmed_at = clock.boot_now();
     view.kept.status = response.status;
     view.kept.content_type = response.content_type;
@@ -119,6 +112,20 @@ struct ReadCache::State {
     response.headers = view.kept.headers;
     response.body = std::get<api::SharedBody>(view.kept.body);
     return response;
+  }
+  Task<std::optional<api::QueryOutcome>> refresh_once(View* view) {
+    if (stopped || clock.boot_now() - view->asked_at >= options.idle_max) co_return std::nullopt;
+    api::Request request = view->request;
+    retarget(request, rebuilt(request, "index=" + std::to_string(view->query.index) +
+                                           "&wait=" + format_duration(refresh_wait)));
+    view->waits = true;
+    api::Response response = co_await ask(std::move(request));
+    view->waits = response.status == 200;
+    // The entry's token has lost the permission to read it.
+    if (response.status == 403) co_return std::nullopt;
+    if (response.status != 200) co_return api::QueryOutcome::failure();
+    if (!keep(*view, response)) co_return std::nullopt;
+    co_return api::QueryOutcome::result(view->query.index);
   }
 };
 
@@ -176,7 +183,7 @@ Task<api::Response> ReadCache::answer(std::shared_ptr<State> state, api::Request
       state->bytes -= before->second->bytes;
       before->second->kept = state->copy(*view);
       before->second->bytes = view->bytes;
-      before->second->index = view->index;
+      before->second->query.index = view->query.index;
       before->second->confirmed_at = view->confirmed_at;
     } else {
       state->views.emplace(identity, view);
@@ -190,22 +197,8 @@ Task<api::Response> ReadCache::answer(std::shared_ptr<State> state, api::Request
 
 /// Refreshes a cache entry for as long as clients request it.
 Task<void> ReadCache::refresh(std::shared_ptr<State> state, std::shared_ptr<View> view) {
-  while (!state->stopped && state->clock.boot_now() - view->asked_at < state->options.idle_max) {
-    api::Request request = view->request;
-    retarget(request,
-             rebuilt(request, "index=" + view->index + "&wait=" + format_duration(refresh_wait)));
-    view->waits = true;
-    api::Response response = co_await state->ask(std::move(request));
-    view->waits = response.status == 200;
-    // Its token has lost the right to read it.
-    if (response.status == 403) break;
-    if (response.status == 200) {
-      if (!state->keep(*view, response)) break;
-      co_await sleep_for(state->main, refresh_period);
-    } else {
-      co_await sleep_for(state->main, retry_after);
-    }
-  }
+  Timer timer(state->main.executor());
+  co_await run_query_loop(&view->query, &timer, [&] { return state->refresh_once(view.get()); });
   state->drop(view);
 }
 

@@ -7,13 +7,13 @@
 #include <functional>
 #include <string_view>
 
+#include "agent/link/query_loop.h"
 #include "api/codec/reader.h"
 #include "api/http/body_stream.h"
 #include "api/http/target.h"
 #include "base/core/assert.h"
 #include "base/core/hash.h"
 #include "base/core/printable.h"
-#include "base/core/text.h"
 #include "base/run/clock.h"
 #include "base/run/log.h"
 #include "base/run/run_apart.h"
@@ -23,14 +23,12 @@ namespace {
 
 /// A new default token applies after this time at the latest.
 constexpr std::string_view query_wait = "1m";
-/// The pause before the next query grows with the size of the response, so that a large service
-/// that changes all the time cannot occupy the node.
-constexpr Nanos query_pause_min = std::chrono::milliseconds(10);
+constexpr api::QueryPolicy watch_policy{
+    .pause = std::chrono::milliseconds(10),
+    .retry = {std::chrono::milliseconds(50), std::chrono::seconds(1)}};
 constexpr Nanos query_pause_per_byte = std::chrono::nanoseconds(250);
-/// The delay after a failure doubles between these limits, and up to as much is added to spread
-/// the queries.
-constexpr Nanos retry_delay_min = std::chrono::milliseconds(50);
-constexpr Nanos retry_delay_max = std::chrono::seconds(1);
+/// A query for an impossible name does not block, so the watch pauses instead.
+constexpr Nanos impossible_name_pause = std::chrono::minutes(1);
 /// A longer response is decoded on a thread, because it would hold up the loop for milliseconds.
 constexpr std::size_t decoded_on_loop_bytes_max = 256 << 10;
 constexpr Nanos readiness_poll_interval = std::chrono::milliseconds(250);
@@ -42,11 +40,7 @@ struct QueryResult {
 
 /// Never 0, so that the next query blocks.
 std::uint64_t index_of(const api::Response& response) {
-  for (const api::Header& header : response.headers) {
-    if (equal_ignoring_case(header.name, "X-Consul-Index"))
-      return std::max<std::uint64_t>(parse_u64(header.value).value_or(0), 1);
-  }
-  return 1;
+  return std::max<std::uint64_t>(agent::header_number(response, "X-Consul-Index"), 1);
 }
 
 /// The API cannot be asked for a name such as "a//b", so no client can have found such a service.
@@ -188,33 +182,34 @@ void Watches::stop() {
 }
 
 Task<void> Watches::run(std::shared_ptr<Watches> self, std::shared_ptr<Watch> watch,
-                        api::Request request, std::optional<Client> reserved_by) {
+                        std::optional<api::Request> first, std::optional<Client> reserved_by) {
   co_await yield_turn(self->loop_);  // One request can begin thousands of watches.
-  Nanos retry_delay = retry_delay_min;
-  while (!watch->is_over) {
-    std::uint64_t index = 0;
-    if (const auto answered = co_await self->ask(watch.get(), std::move(request));
-        answered && !watch->is_over) {
-      const api::Response& response = *answered;
-      if (co_await self->take_response(watch.get(), &response)) {
-        index = watch->index;
-        retry_delay = retry_delay_min;
-        watch->timer.expires_after(response.status != 200
-                                       ? Nanos(std::chrono::minutes(1))
-                                       : query_pause_min +
-                                             query_pause_per_byte * std::ssize(body_of(response)));
-      } else {
-        const auto spread = static_cast<Nanos::rep>(hash64(watch->key.service) >> 1);
-        watch->timer.expires_after(retry_delay + Nanos(spread % retry_delay.count()));
-        retry_delay = std::min(2 * retry_delay, retry_delay_max);
-      }
-    }
-    if (!watch->is_over && !watch->must_repeat) co_await watch->timer.async_wait(as_result);
-    if (watch->must_repeat) co_await yield_turn(self->loop_);  // All watches repeat at once.
-    request = self->query_of(watch->key, std::exchange(watch->must_repeat, false) ? 0 : index);
-  }
+  api::BlockingQuery query{watch_policy};
+  co_await agent::run_query_loop(&query, &watch->timer,
+                                 [&] { return self->query_once(watch.get(), &query, &first); });
   if (reserved_by) self->reserved_.erase(self->reserved_.find(*reserved_by));
   self->count_.set(static_cast<double>(--self->running_));
+}
+
+Task<std::optional<api::QueryOutcome>> Watches::query_once(Watch* watch, api::BlockingQuery* query,
+                                                           std::optional<api::Request>* first) {
+  std::optional<api::Request> request = std::exchange(*first, std::nullopt);
+  if (!request && watch->must_repeat) {
+    co_await yield_turn(loop_);  // All watches repeat at once.
+    watch->must_repeat = false;
+    query->index = 0;
+  }
+  if (watch->is_over) co_return std::nullopt;
+  if (!request) request = query_of(watch->key, query->index);
+  const std::optional<api::Response> response = co_await ask(watch, std::move(*request));
+  bool has_result = false;
+  if (response && !watch->is_over) has_result = co_await take_response(watch, &*response);
+  if (watch->is_over) co_return std::nullopt;
+  if (!response || watch->must_repeat) co_return api::QueryOutcome::interrupted();
+  if (!has_result) co_return api::QueryOutcome::failure(hash64(watch->key.service) >> 1);
+  co_return api::QueryOutcome::result(
+      watch->index, response->status == 200 ? query_pause_per_byte * std::ssize(body_of(*response))
+                                            : impossible_name_pause);
 }
 
 /// Gives a blocked query up if the watch is over or must repeat it.

@@ -25,6 +25,7 @@
 #include "agent/xds/http_api.h"
 #include "api/http/exchange.h"
 #include "api/model/catalog.h"
+#include "api/query/blocking_query.h"
 #include "api/xds/stream.h"
 #include "base/net/repeats.h"
 #include "base/run/loop.h"
@@ -109,12 +110,15 @@ class Watches : public std::enable_shared_from_this<Watches> {
 
   /// `reserved_by`: the client whose share of the reserve the watch uses, if any.
   static Task<void> run(std::shared_ptr<Watches> self, std::shared_ptr<Watch> watch,
-                        api::Request request, std::optional<Client> reserved_by);
+                        std::optional<api::Request> first, std::optional<Client> reserved_by);
   static Task<void> poll_readiness(std::shared_ptr<Watches> self);
   void update_readiness();
   void drop_unused();
   api::Request query_of(const Watch::Key& key, std::uint64_t index) const;
   bool may_serve_old_results() const;
+  /// Sends `first` if it is set, and clears it. Otherwise sends the next request of `query`.
+  Task<std::optional<api::QueryOutcome>> query_once(Watch* watch, api::BlockingQuery* query,
+                                                    std::optional<api::Request>* first);
   Task<std::optional<api::Response>> ask(Watch* watch, api::Request request);
   /// Returns false if the response has no result.
   Task<bool> take_response(Watch* watch, const api::Response* response);

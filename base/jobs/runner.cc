@@ -103,7 +103,8 @@ void Job::finish(JobRun run, const JobResult& result) {
     note_failure(result.done.error());
   }
   const Backoff backoff{std::min(spec_.period, first_backoff_max), spec_.backoff_max};
-  wake(result.next_in.value_or(result.done ? spec_.period : backoff.delay(status_.consecutive_failures)));
+  wake(result.next_in.value_or(result.done ? spec_.period
+                                           : backoff.delay(status_.consecutive_failures)));
 }
 
 void Job::note_failure(const Error& error) {

@@ -5,6 +5,7 @@
 
 #include "api/http/target.h"
 #include "base/core/assert.h"
+#include "base/core/text.h"
 #include "base/run/log.h"
 #include "daemon/federation/acl_succession.h"
 #include "daemon/federation/directory.h"
@@ -15,10 +16,10 @@ namespace conclave::daemon {
 namespace {
 
 constexpr std::size_t acl_export_bytes_max = 256 << 20;
-constexpr Nanos acl_retry_pause = std::chrono::milliseconds(500);
 constexpr Nanos acl_repair_period = std::chrono::seconds(1);
 constexpr int copy_rounds_max = 8;
-constexpr Nanos acl_pause_min = std::chrono::milliseconds(20);
+constexpr api::QueryPolicy acl_fetch_policy{.pause = std::chrono::milliseconds(20),
+                                            .retry = {std::chrono::milliseconds(500)}};
 /// The pause after each copy grows with its size, because both sides read all objects for it.
 constexpr Nanos acl_pause_per_token = std::chrono::microseconds(50);
 
@@ -30,9 +31,9 @@ AclReplicator::AclReplicator(FederationParts& parts, Links& links)
       failing_(parts.metrics.gauge(
           "conclave.acl.replication.failing",
           "1 on a leader that cannot copy the ACL objects of the primary datacenter")),
+      query_{acl_fetch_policy},
       fetch_job_(parts.jobs.add({.name = "acl_replication",
                                  .scope = JobScope::term,
-                                 .backoff_max = acl_retry_pause,
                                  .end = [this] { cancel_fetch(); },
                                  .run = [this](JobRun run) { return fetch_latest(run); }})),
       copy_job_(parts.jobs.add({.name = "acl_copy",
@@ -53,7 +54,7 @@ void AclReplicator::follow_primary() {
 }
 
 void AclReplicator::cancel_fetch() {
-  fetched_index_ = "0";
+  query_.index = 0;
   if (cancel_ != nullptr) std::exchange(cancel_, nullptr)->cancel();
 }
 
@@ -68,12 +69,12 @@ Nanos AclReplicator::succeeded_at(const std::string& datacenter) const {
   return succession_time(generation);
 }
 
-Task<Result<AclExport>> AclReplicator::fetch(std::string datacenter, std::string* index) {
+Task<Result<AclExport>> AclReplicator::fetch(std::string datacenter, std::uint64_t* index) {
   api::Request request = api::make_request(api::Method::get, acl_export_path);
   request.set_header("x-consul-token", parts_.replication_token());
   std::shared_ptr<api::CallCancel> cancel;
   if (index != nullptr) {
-    api::set_parameter(request, "index", *index);
+    api::set_parameter(request, "index", std::to_string(*index));
     cancel = cancel_ = std::make_shared<api::CallCancel>();
   }
   const Nanos succession = succeeded_at(datacenter);
@@ -81,7 +82,7 @@ Task<Result<AclExport>> AclReplicator::fetch(std::string datacenter, std::string
       co_await links_.call(datacenter, std::move(request), parts_.options.server.name, cancel);
   if (response && index != nullptr) {
     const auto at = std::ranges::find(response->headers, "X-Consul-Index", &api::Header::name);
-    if (at != response->headers.end()) *index = at->value;
+    if (at != response->headers.end()) *index = parse_u64(at->value).value_or(0);
   }
   const auto body = co_await body_of(std::move(response), acl_export_bytes_max);
   if (body) {
@@ -102,7 +103,7 @@ Task<Result<AclExport>> AclReplicator::fetch(std::string datacenter, std::string
 
 Task<JobResult> AclReplicator::fetch_latest(JobRun run) {
   if (followed_.empty()) co_return JobResult();
-  std::string index = std::exchange(fetched_index_, "0");
+  std::uint64_t index = query_.index;
   auto source = co_await fetch(followed_, &index);
   follow_primary();
   if (run.is_cancelled()) co_return JobResult();
@@ -110,12 +111,13 @@ Task<JobResult> AclReplicator::fetch_latest(JobRun run) {
     source = fail(ErrorCode::failed, followed_ + " is not the primary datacenter");
   if (!source) {
     note(std::unexpected(source.error()));
-    co_return std::unexpected(source.error());
+    co_return JobResult(std::unexpected(source.error()),
+                        query_.advance(api::QueryOutcome::failure()));
   }
-  fetched_index_ = std::move(index);
   latest_ = std::make_shared<const AclExport>(std::move(*source));
   copy_job_.wake();
-  co_return acl_pause_min + acl_pause_per_token* std::ssize(latest_->tokens);
+  const Nanos extra_pause = acl_pause_per_token * std::ssize(latest_->tokens);
+  co_return query_.advance(api::QueryOutcome::result(index, extra_pause));
 }
 
 Task<JobResult> AclReplicator::copy_latest() {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "api/query/blocking_query.h"
 #include "base/net/repeats.h"
 #include "daemon/federation/acl_copy.h"
 #include "daemon/federation/links.h"
@@ -30,7 +31,7 @@ class AclReplicator {
 
   /// Reads the objects of that datacenter, whether it is the primary or not. With `index`, waits
   /// until they differ from those that had it, and sets it.
-  Task<Result<AclExport>> fetch(std::string datacenter, std::string* index = nullptr);
+  Task<Result<AclExport>> fetch(std::string datacenter, std::uint64_t* index = nullptr);
   AclCopyPlan plan(const AclExport& source) const;
   /// Returns when the copies are equal to `source`. Unless `accepts_older`, fails with
   /// ErrorCode::exists if that is a rebuilt primary that would undo changes (acl_succession.h).
@@ -52,7 +53,7 @@ class AclReplicator {
   Links& links_;
   Gauge& failing_;
   std::string followed_;  ///< The primary that this server copies from; "" = none.
-  std::string fetched_index_ = "0";
+  api::BlockingQuery query_;
   std::shared_ptr<api::CallCancel> cancel_;
   std::shared_ptr<const AclExport> latest_;  ///< Kept, to repair the copies after a restore.
   std::shared_ptr<const AclExport> copied_;

@@ -101,16 +101,14 @@ class Watches::Watch {
         follower_({loop, terminal_, client_}, std::move(plan), wait_at_once) {}
 
   static Task<void> run(std::shared_ptr<Watch> self) {
-    std::uint64_t failures = 0;
     while (!self->stopped_) {
       const auto news = co_await self->follower_.next();
       if (self->stopped_) co_return;
       if (news) {
-        failures = 0;
         co_await self->handle(*news);
         continue;
       }
-      const Nanos pause = watch_retry_pause(++failures);
+      const Nanos pause = self->follower_.retry_pause();
       log_error("agent", "Watch (type: {}) errored: {}, retry in {}", self->definition_.type,
                 news.error().message, format_duration(pause));
       co_await sleep_for(self->loop_, pause);

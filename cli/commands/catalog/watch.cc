@@ -42,18 +42,16 @@ class WatchRun {
 
  private:
   Task<int> follow() {
-    std::uint64_t failures = 0;
     for (;;) {
       const auto news = co_await follower_.next();
       if (!news) {
-        const Nanos pause = watch_retry_pause(++failures);
+        const Nanos pause = follower_.retry_pause();
         terminal_.err << fmt::format("Watch (type: {}) errored: {}, retry in {}", type_,
                                      news.error().message, format_duration(pause))
                       << std::endl;
         co_await sleep_for(loop_, pause);
         continue;
       }
-      failures = 0;
       const std::optional<int> end = co_await handle(news->index, news->json);
       if (end) co_return *end;
     }

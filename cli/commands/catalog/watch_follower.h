@@ -8,23 +8,26 @@
 #include <set>
 #include <string>
 
+#include "api/query/blocking_query.h"
 #include "cli/commands/agent_tasks.h"
 #include "cli/commands/catalog/watch_types.h"
 
 namespace conclave::cli {
 
-/// The index to wait on next. An index that went back belongs to another history (a restored or new
-/// cluster), so the watch begins again with 0, which does not block.
-std::uint64_t next_watch_index(std::uint64_t previous, std::uint64_t answered);
-
-/// How long to wait before the next attempt after this many consecutive errors.
-Nanos watch_retry_pause(std::uint64_t failures);
+/// These are the rules of Consul's watches, whose delays appear in error messages.
+inline constexpr api::QueryPolicy watch_policy{.retry = {.first = std::chrono::seconds(5),
+                                                         .max = std::chrono::minutes(3),
+                                                         .is_quadratic = true},
+                                               .restarts_after_lower_index = true};
 
 class WatchFollower {
  public:
   /// Each request blocks for at most `wait`.
   WatchFollower(AgentTasks agent, WatchQuery plan, Nanos wait)
-      : agent_(agent), plan_(std::move(plan)), wait_(wait) {}
+      : agent_(agent), plan_(std::move(plan)), wait_(wait) {
+    // The index of a list of events is a hash, so a lower one means nothing.
+    if (plan_.events) query_.policy.restarts_after_lower_index = false;
+  }
 
   struct News {
     std::uint64_t index = 0;
@@ -33,6 +36,8 @@ class WatchFollower {
   /// The first call returns the present state, each later one waits for a change. After an error
   /// the next call begins again, because the cluster may have another history by then.
   Task<Result<News>> next();
+  /// Returns how long the caller pauses after next() has failed.
+  Nanos retry_pause() const { return retry_pause_; }
 
  private:
   Task<Result<Found>> ask();
@@ -41,7 +46,8 @@ class WatchFollower {
   AgentTasks agent_;
   const WatchQuery plan_;
   const Nanos wait_;
-  std::uint64_t index_ = 0;
+  api::BlockingQuery query_{watch_policy};
+  Nanos retry_pause_{};
   std::string hash_;
   std::optional<std::string> shown_;
   std::set<std::string> seen_events_;  ///< Ids.

@@ -1,20 +1,21 @@
 #include <algorithm>
 #include <chrono>
+#include <thread>
 
 #include "api/model/lock.h"
+#include "api/query/blocking_query.h"
 #include "api/rest/names.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "cli/commands/command.h"
 #include "cli/commands/locks/lock_run.h"
 #include "cli/commands/locks/wrapper_usage.h"
-#include "cli/commands/polling.h"
 
 namespace conclave::cli {
 namespace {
 
 constexpr Nanos leader_wait = std::chrono::minutes(5);
-constexpr std::chrono::seconds leader_retry_interval{1};
+constexpr api::QueryPolicy leader_policy{.retry = {std::chrono::seconds(1)}};
 
 struct LeaderSeen {
   std::uint64_t fence = 0;  ///< 0 if there is no leader.
@@ -47,20 +48,19 @@ Result<LeaderSeen> read_leader(const AgentClient& client, const std::string& ele
 /// Prints a line whenever the leader or its value changes, until the process is stopped.
 int watch_leaders(Terminal& terminal, const AgentClient& client, const std::string& election) {
   LeaderSeen last;
-  const auto follow = [&]() -> Result<void> {
-    for (last.index = 0; terminal.out;) {
-      CONCLAVE_TRY_ASSIGN(LeaderSeen seen, read_leader(client, election, last.index));
-      const bool has_changed = seen.fence != last.fence || seen.value != last.value;
-      if (has_changed) terminal.out << seen.value << std::endl;
-      last = std::move(seen);
+  for (api::BlockingQuery query{leader_policy}; terminal.out;) {
+    const Result<LeaderSeen> seen = read_leader(client, election, query.index);
+    if (seen) {
+      const bool has_changed = seen->fence != last.fence || seen->value != last.value;
+      if (has_changed) terminal.out << seen->value << std::endl;
+      last = *seen;
+    } else {
+      terminal.err << seen.error().message << std::endl;
     }
-    return {};
-  };
-  const auto followed = poll_while({leader_retry_interval}, follow, [&](const Result<void>& ended) {
-    if (!ended) terminal.err << ended.error().message << std::endl;
-    return !ended;
-  });
-  return followed ? exit_ok : exit_failed;
+    std::this_thread::sleep_for(query.advance(seen ? api::QueryOutcome::result(seen->index)
+                                                   : api::QueryOutcome::failure()));
+  }
+  return exit_ok;
 }
 
 Result<LockOptions> read_candidacy(const ParsedFlags& flags, const Terminal& terminal) {

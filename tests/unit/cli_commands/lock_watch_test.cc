@@ -143,6 +143,12 @@ TEST(WatchEvents, are_given_once) {
   EXPECT_FALSE(unseen_events("nonsense", &seen));
 }
 
+std::uint64_t next_watch_index(std::uint64_t previous, std::uint64_t answered) {
+  api::BlockingQuery query{watch_policy, previous};
+  query.advance(api::QueryOutcome::result(answered));
+  return query.index;
+}
+
 TEST(WatchIndex, that_went_back_begins_anew) {
   EXPECT_EQ(next_watch_index(0, 5), 5u);
   EXPECT_EQ(next_watch_index(5, 5), 5u);
@@ -151,11 +157,11 @@ TEST(WatchIndex, that_went_back_begins_anew) {
 }
 
 TEST(WatchRetry, waits_longer_each_time_up_to_three_minutes) {
-  EXPECT_EQ(watch_retry_pause(1), std::chrono::seconds(5));
-  EXPECT_EQ(watch_retry_pause(2), std::chrono::seconds(20));
-  EXPECT_EQ(watch_retry_pause(3), std::chrono::seconds(45));
-  EXPECT_EQ(watch_retry_pause(7), std::chrono::minutes(3));
-  EXPECT_EQ(watch_retry_pause(~std::uint64_t{0}), std::chrono::minutes(3));
+  EXPECT_EQ(watch_policy.retry.delay(1), std::chrono::seconds(5));
+  EXPECT_EQ(watch_policy.retry.delay(2), std::chrono::seconds(20));
+  EXPECT_EQ(watch_policy.retry.delay(3), std::chrono::seconds(45));
+  EXPECT_EQ(watch_policy.retry.delay(7), std::chrono::minutes(3));
+  EXPECT_EQ(watch_policy.retry.delay(~std::uint64_t{0}), std::chrono::minutes(3));
 }
 
 TEST_F(LockWatch, the_shell_is_the_users_own) {

@@ -1,0 +1,67 @@
+#pragma once
+
+/// The client's side of a blocking query: which index it sends next, and how long it pauses
+/// before that. Pure.
+
+#include <cstdint>
+
+#include "base/core/backoff.h"
+
+namespace conclave::api {
+
+struct QueryPolicy {
+  Nanos pause{};  ///< The shortest pause after a result.
+  Backoff retry;
+  /// After a failure the client reads again without blocking, instead of keeping its index.
+  bool restarts_after_failure = true;
+  /// An index that went back belongs to a restored or new cluster. The client then reads again
+  /// without blocking, as Consul's watches do, instead of waiting on that index.
+  bool restarts_after_lower_index = false;
+};
+
+/// How one request of a blocking query has ended.
+struct QueryOutcome {
+  enum class Kind {
+    result,
+    failure,
+    interrupted,  ///< The client gave the request up, and repeats it without a pause.
+  };
+
+  /// `extra_pause` grows with the result's size, so that a large result that changes all the time
+  /// cannot occupy the server.
+  static QueryOutcome result(std::uint64_t index, Nanos extra_pause = {}) {
+    return {.kind = Kind::result, .index = index, .extra_pause = extra_pause};
+  }
+  /// A random `jitter` lengthens the delay to less than its double, which spreads clients out.
+  static QueryOutcome failure(std::uint64_t jitter = 0) {
+    return {.kind = Kind::failure, .jitter = jitter};
+  }
+  static QueryOutcome interrupted() { return {.kind = Kind::interrupted}; }
+
+  Kind kind;
+  std::uint64_t index = 0;
+  Nanos extra_pause{};
+  std::uint64_t jitter = 0;
+};
+
+struct BlockingQuery {
+  QueryPolicy policy;
+  std::uint64_t index = 0;     ///< The next request waits on this index. With 0 it does not block.
+  std::uint64_t failures = 0;  ///< Counts the failures since the last result.
+
+  /// Sets the index for the next request, and returns the pause before that request.
+  Nanos advance(const QueryOutcome& outcome) {
+    if (outcome.kind == QueryOutcome::Kind::result) {
+      index = policy.restarts_after_lower_index && outcome.index < index ? 0 : outcome.index;
+      failures = 0;
+      return policy.pause + outcome.extra_pause;
+    }
+    if (policy.restarts_after_failure) index = 0;
+    if (outcome.kind == QueryOutcome::Kind::interrupted) return {};
+    const Nanos delay = policy.retry.delay(++failures);
+    if (delay <= Nanos{}) return {};
+    return delay + Nanos(outcome.jitter % static_cast<std::uint64_t>(delay.count()));
+  }
+};
+
+}  // namespace conclave::api
