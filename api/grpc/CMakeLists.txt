@@ -1,3 +1,2 @@
 conclave_library(
-  DEPS base_core base_run base_net api_model api_codec api_http api_http2 fmt::fmt
-       PkgConfig::NGHTTP2)
+  DEPS base_core base_run base_net api_model api_codec api_http api_http2 fmt::fmt)

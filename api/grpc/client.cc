@@ -1,16 +1,13 @@
 #include "api/grpc/client.h"
 
-#include <nghttp2/nghttp2.h>
-
-#include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <utility>
 
 #include "api/grpc/call.h"
-#include "api/http2/fields.h"
-#include "base/core/assert.h"
 #include "base/core/bytes.h"
 #include "base/core/percent.h"
+#include "base/core/text.h"
 #include "base/run/clock.h"
 
 namespace conclave::api {
@@ -19,15 +16,19 @@ namespace {
 constexpr Nanos silence_max = std::chrono::minutes(1);
 /// The connection's own deadline is not used.
 constexpr Nanos connection_life = std::chrono::days(3650);
-constexpr std::int32_t client_window_bytes = 8 << 20;
+constexpr Http2ClientOptions session_options{.head_bytes_max = SIZE_MAX,
+                                             .body_bytes_max = SIZE_MAX,
+                                             .read_bytes = 256 << 10,
+                                             .window_bytes = 8 << 20};
 
-struct ClientStream {
-  std::string output;
-  bool is_output_ended = false;
-  std::string input;
+GrpcStatus final_status(const Http2Response& response) {
   GrpcStatus status{GrpcCode::unavailable, "the stream ended without a gRPC status"};
-  bool is_closed = false;
-};
+  for (const auto& [name, value] : response.headers) {
+    if (name == "grpc-status") status.code = static_cast<GrpcCode>(parse_u64(value).value_or(2));
+    if (name == "grpc-message") status.message = percent_decode(value, false).value_or(value);
+  }
+  return status;
+}
 
 Task<void> await_into(Task<Result<void>> task, std::optional<Result<void>>* result) {
   *result = co_await std::move(task);
@@ -35,76 +36,8 @@ Task<void> await_into(Task<Result<void>> task, std::optional<Result<void>>* resu
 
 }  // namespace
 
-struct GrpcClient::Session {
-  Session() {
-    nghttp2_session_callbacks* callbacks = nullptr;
-    CONCLAVE_ASSERT(nghttp2_session_callbacks_new(&callbacks) == 0);
-    nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
-    nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
-    nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_close);
-    CONCLAVE_ASSERT(nghttp2_session_client_new(&http2, callbacks, this) == 0);
-    nghttp2_session_callbacks_del(callbacks);
-    const nghttp2_settings_entry window{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, client_window_bytes};
-    nghttp2_submit_settings(http2, NGHTTP2_FLAG_NONE, &window, 1);
-    nghttp2_session_set_local_window_size(http2, NGHTTP2_FLAG_NONE, 0, client_window_bytes);
-  }
-  ~Session() { nghttp2_session_del(http2); }
-  Session(const Session&) = delete;
-  Session& operator=(const Session&) = delete;
-
-  static ClientStream* find(void* user, StreamId id) {
-    if (user == nullptr) return nullptr;
-    auto& streams = static_cast<Session*>(user)->streams;
-    const auto found = streams.find(id);
-    return found == streams.end() ? nullptr : &found->second;
-  }
-
-  static int on_header(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
-                       std::size_t name_size, const std::uint8_t* value, std::size_t value_size,
-                       std::uint8_t, void* user) {
-    ClientStream* const stream = find(user, frame->hd.stream_id);
-    if (stream == nullptr) return 0;
-    const std::string_view said = text_of(value, value_size);
-    if (text_of(name, name_size) == "grpc-status")
-      stream->status.code = static_cast<GrpcCode>(parse_u64(said).value_or(2));
-    if (text_of(name, name_size) == "grpc-message")
-      stream->status.message = percent_decode(said, false).value_or(std::string(said));
-    return 0;
-  }
-
-  static int on_data(nghttp2_session*, std::uint8_t, StreamId id, const std::uint8_t* bytes,
-                     std::size_t size, void* user) {
-    if (ClientStream* const stream = find(user, id)) stream->input += text_of(bytes, size);
-    return 0;
-  }
-
-  static int on_close(nghttp2_session*, StreamId id, std::uint32_t, void* user) {
-    if (ClientStream* const stream = find(user, id)) stream->is_closed = true;
-    return 0;
-  }
-
-  static ssize_t give_output(nghttp2_session*, StreamId id, std::uint8_t* to, std::size_t room,
-                             std::uint32_t* flags, nghttp2_data_source*, void* user) {
-    ClientStream* const stream = find(user, id);
-    if (stream == nullptr) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
-    const std::size_t size = std::min(room, stream->output.size());
-    if (size == 0 && !stream->is_output_ended) return NGHTTP2_ERR_DEFERRED;
-    std::copy_n(stream->output.data(), size, to);
-    stream->output.erase(0, size);
-    if (stream->output.empty() && stream->is_output_ended) *flags |= NGHTTP2_DATA_FLAG_EOF;
-    return static_cast<ssize_t>(size);
-  }
-
-  std::shared_ptr<Connection> connection;
-  nghttp2_session* http2 = nullptr;
-  std::map<StreamId, ClientStream> streams;
-  std::vector<char> buffer = std::vector<char>(256 << 10);
-};
-
 GrpcClient::GrpcClient(HostPort server, std::shared_ptr<TlsContext> tls)
     : server_(std::move(server)), tls_(std::move(tls)) {}
-
-GrpcClient::~GrpcClient() = default;
 
 GrpcResult<void> GrpcClient::run(Task<Result<void>> task) {
   std::optional<Result<void>> result;
@@ -115,7 +48,7 @@ GrpcResult<void> GrpcClient::run(Task<Result<void>> task) {
     loop_.context().restart();
     loop_.context().run_one_for(std::chrono::seconds(1));
     is_late = system_clock().boot_now() >= deadline;
-    if (is_late) session_->connection->close();
+    if (is_late && session_ != nullptr) session_->connection().close();
   }
   if (*result) return {};
   session_.reset();
@@ -125,25 +58,16 @@ GrpcResult<void> GrpcClient::run(Task<Result<void>> task) {
 
 Task<Result<void>> GrpcClient::connect() {
   const auto connection = Connection::create(loop_, system_clock().boot_now() + connection_life);
-  session_->connection = connection;
+  session_ = std::make_unique<Http2Client>(connection, session_options);
   const Result<void> dialled = co_await connection->dial_tcp(server_.host, server_.port);
   if (!dialled || tls_ == nullptr) co_return dialled;
   co_return co_await connection->start_tls(tls_, server_.host);
 }
 
 Task<Result<void>> GrpcClient::exchange_bytes() {
-  std::string output;
-  const std::uint8_t* bytes = nullptr;
-  for (ssize_t size = 0; (size = nghttp2_session_mem_send(session_->http2, &bytes)) > 0;) {
-    output += text_of(bytes, static_cast<std::size_t>(size));
-  }
-  if (!output.empty()) {
-    if (auto written = co_await session_->connection->write(output); !written) co_return written;
-  }
-  const Result<std::size_t> size = co_await session_->connection->read_some(session_->buffer);
-  if (!size) co_return std::unexpected(size.error());
-  const auto* input = reinterpret_cast<const std::uint8_t*>(session_->buffer.data());
-  if (*size == 0 || nghttp2_session_mem_recv(session_->http2, input, *size) < 0) {
+  CONCLAVE_CO_TRY(co_await session_->flush());
+  CONCLAVE_CO_TRY_ASSIGN(const std::string_view bytes, co_await session_->read());
+  if (!session_->receive(bytes)) {
     co_return fail(ErrorCode::io,
                    "the server closed the connection, or does not speak gRPC; check the port, and "
                    "whether it needs TLS");
@@ -152,47 +76,43 @@ Task<Result<void>> GrpcClient::exchange_bytes() {
 }
 
 GrpcResult<GrpcClient::StreamId> GrpcClient::open(std::string_view path) {
-  if (session_ == nullptr || nghttp2_session_check_request_allowed(session_->http2) == 0) {
-    session_ = std::make_unique<Session>();
+  if (session_ == nullptr || !session_->accepts_streams()) {
     if (auto connected = run(connect()); !connected) return std::unexpected(connected.error());
   }
-  const std::string authority = join_host_port(server_.host, server_.port);
-  std::vector<nghttp2_nv> fields = {field_of(":method", "POST"),
-                                    field_of(":scheme", tls_ ? "https" : "http"),
-                                    field_of(":path", path),
-                                    field_of(":authority", authority),
-                                    field_of("content-type", "application/grpc"),
-                                    field_of("te", "trailers")};
-  for (const Header& header : metadata_) fields.push_back(field_of(header.name, header.value));
-  const nghttp2_data_provider body{.source = {}, .read_callback = Session::give_output};
-  const StreamId id = nghttp2_submit_request(session_->http2, nullptr, fields.data(), fields.size(),
-                                             &body, nullptr);
-  if (id < 0) return fail_call(GrpcCode::unavailable, nghttp2_strerror(id));
-  session_->streams.emplace(id, ClientStream{});
-  return id;
+  std::vector<Header> headers = {{"content-type", "application/grpc"}, {"te", "trailers"}};
+  headers.insert(headers.end(), metadata_.begin(), metadata_.end());
+  const auto id = session_->open({.scheme = tls_ ? "https" : "http",
+                                  .authority = join_host_port(server_.host, server_.port),
+                                  .path = std::string(path),
+                                  .headers = std::move(headers),
+                                  .body = {}});
+  if (!id) return fail_call(GrpcCode::unavailable, id.error().message);
+  return *id;
 }
 
 void GrpcClient::send_bytes(StreamId id, std::string_view message, bool is_last) {
-  ClientStream* const stream = Session::find(session_.get(), id);
-  if (stream == nullptr) return;
-  append_u8(stream->output, 0);
-  append_u32_be(stream->output, static_cast<std::uint32_t>(message.size()));
-  stream->output += message;
-  stream->is_output_ended = is_last;
-  nghttp2_session_resume_data(session_->http2, id);
+  if (session_ == nullptr) return;
+  std::string prefix;
+  append_u8(prefix, 0);
+  append_u32_be(prefix, static_cast<std::uint32_t>(message.size()));
+  session_->send(id, prefix, false);
+  session_->send(id, message, is_last);
 }
 
 GrpcResult<std::string> GrpcClient::receive_bytes(StreamId id) {
-  while (ClientStream* const stream = Session::find(session_.get(), id)) {
-    std::string& input = stream->input;
+  while (Http2Client::Stream* const stream = session_ ? session_->find(id) : nullptr) {
+    std::string& input = stream->response.body;
     const std::size_t length = input.size() < grpc_prefix_bytes ? 0 : load_u32_be(input.data() + 1);
     if (input.size() >= grpc_prefix_bytes + length) {
       std::string message = input.substr(grpc_prefix_bytes, length);
       input.erase(0, grpc_prefix_bytes + length);
       return message;
     }
-    if (stream->is_closed && stream->status.code == GrpcCode::ok) break;
-    if (stream->is_closed) return std::unexpected(stream->status);
+    if (stream->is_closed) {
+      GrpcStatus status = final_status(stream->response);
+      if (status.code == GrpcCode::ok) break;
+      return std::unexpected(std::move(status));
+    }
     if (auto exchanged = run(exchange_bytes()); !exchanged)
       return std::unexpected(exchanged.error());
   }
@@ -200,11 +120,7 @@ GrpcResult<std::string> GrpcClient::receive_bytes(StreamId id) {
 }
 
 void GrpcClient::close(StreamId id) {
-  const ClientStream* const stream = Session::find(session_.get(), id);
-  if (stream == nullptr) return;
-  if (!stream->is_closed && !stream->is_output_ended)
-    nghttp2_submit_rst_stream(session_->http2, NGHTTP2_FLAG_NONE, id, NGHTTP2_CANCEL);
-  session_->streams.erase(id);
+  if (session_ != nullptr) session_->close(id);
 }
 
 }  // namespace conclave::api

@@ -3,8 +3,6 @@
 /// A blocking gRPC client for the command line: one connection, with any number of calls and
 /// streams.
 
-#include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,9 +11,9 @@
 
 #include "api/grpc/protobuf.h"
 #include "api/http/message.h"
+#include "api/http2/client.h"
 #include "api/model/grpc.h"
 #include "base/core/host_port.h"
-#include "base/net/connection.h"
 #include "base/net/tls/tls_context.h"
 #include "base/run/loop.h"
 
@@ -23,14 +21,11 @@ namespace conclave::api {
 
 class GrpcClient {
  public:
-  using StreamId = std::int32_t;
+  using StreamId = Http2Client::StreamId;
 
   /// `tls`: nullptr = in the clear. The first call connects. When the connection fails, its calls
   /// end as UNAVAILABLE, and the next one connects again.
   GrpcClient(HostPort server, std::shared_ptr<TlsContext> tls);
-  ~GrpcClient();
-  GrpcClient(const GrpcClient&) = delete;
-  GrpcClient& operator=(const GrpcClient&) = delete;
 
   /// Sent with all later calls.
   void set_metadata(std::vector<Header> metadata) { metadata_ = std::move(metadata); }
@@ -65,8 +60,6 @@ class GrpcClient {
   void close(StreamId stream);
 
  private:
-  struct Session;
-
   void send_bytes(StreamId stream, std::string_view message, bool is_last);
   GrpcResult<std::string> receive_bytes(StreamId stream);
   /// Runs the loop until the task is done. If it fails or takes too long, the session ends.
@@ -79,7 +72,7 @@ class GrpcClient {
   const HostPort server_;
   const std::shared_ptr<TlsContext> tls_;
   std::vector<Header> metadata_;
-  std::unique_ptr<Session> session_;
+  std::unique_ptr<Http2Client> session_;
 };
 
 }  // namespace conclave::api

@@ -1,8 +1,8 @@
 #pragma once
 
-/// An HTTP/2 client for one request on one connection: nghttp2 implements the protocol, a
-/// Connection carries the bytes and has the deadline. Used by gRPC and H2PING checks. Loop thread
-/// only.
+/// The client's side of one HTTP/2 connection: nghttp2 implements the protocol, and a Connection
+/// carries the bytes and has the deadline. Checks use ping() or post(). The gRPC client drives its
+/// streams itself. The client must outlive its tasks. Errors are worded as in Go. Loop thread only.
 
 #include <cstddef>
 #include <cstdint>
@@ -38,34 +38,69 @@ struct Http2Response {
   std::uint32_t reset = 0;
 };
 
+struct Http2ClientOptions {
+  /// The connection fails if the headers or the unread body of a response exceed these limits.
+  std::size_t head_bytes_max = 16 << 10;
+  std::size_t body_bytes_max = 64 << 10;
+  std::size_t read_bytes = 4096;  ///< One read from the connection takes at most this much.
+  std::int32_t window_bytes = 0;  ///< The flow-control window; 0 keeps the protocol's default.
+};
+
 class Http2Client {
  public:
-  /// `connection` must be established, with or without TLS. HTTP/2 starts at once, without an
-  /// upgrade.
-  explicit Http2Client(std::shared_ptr<Connection> connection);
+  using StreamId = std::int32_t;
+  struct Stream {
+    std::string output;  ///< The part of the request's body that is not sent yet.
+    bool is_output_ended = false;
+    Http2Response response{};  ///< It grows as it arrives. The caller may consume its body.
+    std::size_t head_bytes = 0;
+    bool is_closed = false;
+  };
+
+  /// `connection` must be established, with or without TLS, before the first task runs. HTTP/2
+  /// starts at once, without an upgrade.
+  explicit Http2Client(std::shared_ptr<Connection> connection, Http2ClientOptions options = {});
   ~Http2Client();
   Http2Client(const Http2Client&) = delete;
   Http2Client& operator=(const Http2Client&) = delete;
 
-  /// Sends a PING and returns when the server has acknowledged it. A client supports a single call
-  /// of ping() or post(), and must outlive that call. Errors are worded as in Go.
+  /// Sends a PING and returns when the server has acknowledged it.
   Task<Result<void>> ping();
-  /// Fails if the response has more than 16 KiB of headers or 64 KiB of body.
+  /// Sends a whole request and returns the whole response.
   Task<Result<Http2Response>> post(Http2Request request);
 
- private:
-  struct Exchange;
-  /// Writes and reads until `done`, a member of exchange_, is true.
-  Task<Result<void>> run_until(const bool* done);
+  Connection& connection() { return *connection_; }
+  /// Returns false once the server has announced the end of the connection.
+  bool accepts_streams() const;
+  /// Queues a POST whose body stays open for send().
+  Result<StreamId> open(Http2Request request);
+  /// Queues more of a request's body. It does nothing for an unknown stream.
+  void send(StreamId id, std::string_view bytes, bool is_last);
+  /// Returns nullptr for an unknown stream.
+  Stream* find(StreamId id);
+  /// Forgets the stream, and cancels it if its request is still open.
+  void close(StreamId id);
+
+  /// Writes all that is queued.
   Task<Result<void>> flush();
+  /// Reads once. The bytes are valid until the next read, and are empty at the end of the input.
+  Task<Result<std::string_view>> read();
+  /// Passes the result of read() to the streams. Fails at the end of the input, too.
   Result<void> receive(std::string_view bytes);
 
-  struct Release {
-    void operator()(nghttp2_session* session) const;
-  };
+ private:
+  struct Callbacks;
+  /// Writes and reads until a callback has set `done`.
+  Task<Result<void>> run_until(const bool* done);
+
   const std::shared_ptr<Connection> connection_;
-  const std::unique_ptr<Exchange> exchange_;
-  std::unique_ptr<nghttp2_session, Release> session_;
+  const Http2ClientOptions options_;
+  std::vector<char> buffer_;
+  std::map<StreamId, Stream> streams_;
+  bool has_pong_ = false;
+  bool has_received_ = false;
+  const char* fault_ = nullptr;  ///< Says why a callback ended the connection.
+  nghttp2_session* session_ = nullptr;
 };
 
 }  // namespace conclave::api
