@@ -29,7 +29,7 @@ Task<Result<api::ClientResponse>> AgentTasks::call(std::string method, std::stri
   if (!blocks) request.kept = kept_;
   auto response = co_await send(std::move(request));
   if (!response || response->status != 409) co_return response;
-  co_return fail(ErrorCode::exists, unexpected_response(*response).message);
+  co_return std::unexpected(unexpected_response(*response, Retries::yes));
 }
 
 Task<Result<api::ClientResponse>> AgentTasks::send(api::ClientRequest request) {
@@ -40,10 +40,7 @@ Task<Result<api::ClientResponse>> AgentTasks::send(api::ClientRequest request) {
   if (response->truncated) co_return fail(ErrorCode::too_large, "the response is too large");
   const int status = response->status;
   if (status == 200 || status == 404 || status == 409) co_return response;
-  Error error = unexpected_response(*response);
-  const bool is_mistake = error.reason == Reason::no_such_datacenter;
-  if ((status >= 500 && !is_mistake) || status == 429) error.code = ErrorCode::unavailable;
-  co_return std::unexpected(std::move(error));
+  co_return std::unexpected(unexpected_response(*response, Retries::yes));
 }
 
 Task<Result<api::ClientResponse>> AgentTasks::put(const std::string& path, Query query,

@@ -49,8 +49,8 @@ class AgentTasks {
   /// From now on, all requests but blocking queries reuse one connection, which stays open.
   void keep_connection() { kept_ = std::make_shared<api::KeptConnection>(); }
 
-  /// Errors: ErrorCode::io without an answer, `unavailable` for 5xx and 429, `exists` for 409,
-  /// and unexpected_response() for every other status except 200 and 404.
+  /// Errors: ErrorCode::io without a response, and unexpected_response() with Retries::yes for
+  /// every status except 200 and 404.
   Task<Result<Found>> get(std::string path, Query query, Nanos limit = request_limit);
   /// Blocks until something is newer than `index`, for at most `wait`. With index 0 it does not
   /// block.

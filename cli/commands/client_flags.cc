@@ -27,8 +27,13 @@ namespace {
 /// Longer answers are refused rather than cut: half a list is a wrong list.
 constexpr std::uint64_t answer_bytes_max = std::uint64_t{1} << 30;
 
-ErrorCode code_of_status(int status) {
+ErrorCode code_of_status(int status, Reason reason, Retries retries) {
   using enum ErrorCode;
+  if (retries == Retries::yes) {
+    if (status == 409) return exists;
+    if (status == 429 || (status >= 500 && reason != Reason::no_such_datacenter))
+      return unavailable;
+  }
   constexpr std::pair<int, ErrorCode> codes[] = {
       {401, denied},      {403, denied},     {404, not_found}, {405, not_allowed},
       {409, conflict},    {413, too_large},  {429, too_many},  {502, unavailable},
@@ -302,11 +307,12 @@ Error no_response(std::string_view url, const Error& cause) {
   return error;
 }
 
-Error unexpected_response(const api::ClientResponse& response) {
+Error unexpected_response(const api::ClientResponse& response, Retries retries) {
   const std::string_view body = trim_spaces(response.body);
-  return {code_of_status(response.status),
+  const Reason reason = api::reason_of(response.header("x-conclave-reason"), body);
+  return {code_of_status(response.status, reason, retries),
           fmt::format("Unexpected response code: {} ({})", response.status, printable(body)),
-          api::reason_of(response.header("x-conclave-reason"), body)};
+          reason};
 }
 
 bool is_rejection(const Error& error) {

@@ -73,10 +73,14 @@ Result<std::string> agent_url(std::string_view address, bool ssl);
 /// clear.
 Result<ClientOptions> read_client_options(const ParsedFlags& flags, const Terminal& terminal);
 
+/// A command that retries needs to know which failures may pass by themselves.
+enum class Retries { no, yes };
+
 /// Converts a response with an unexpected status to an error. The code follows the status: one
-/// without a code of its own is `bad_request` below 500, and `failed` otherwise. No other function
-/// derives a Reason from a response.
-Error unexpected_response(const api::ClientResponse& response);
+/// without a code of its own is `bad_request` below 500, and `failed` otherwise. With retries, 429
+/// and 5xx are `unavailable`, unless the datacenter is unknown, and 409 is `exists`. No other
+/// function derives a code or a Reason from a response.
+Error unexpected_response(const api::ClientResponse& response, Retries retries = Retries::no);
 /// Converts the failure of a request to `url` to ErrorCode::io. Over HTTPS an agent cannot say why
 /// it closes a connection, so the message names the limit that may be the cause.
 Error no_response(std::string_view url, const Error& cause);

@@ -29,6 +29,20 @@ TEST_F(ResponseErrors, the_code_follows_the_status_and_the_reason_follows_the_bo
   }
 }
 
+TEST_F(ResponseErrors, with_retries_a_failure_that_may_pass_is_unavailable) {
+  const std::tuple<int, const char*, ErrorCode> cases[] = {
+      {403, "Permission denied", ErrorCode::denied},
+      {409, "", ErrorCode::exists},
+      {429, "", ErrorCode::unavailable},
+      {500, "No cluster leader", ErrorCode::unavailable},
+      {500, "No path to datacenter", ErrorCode::failed},
+  };
+  for (const auto& [status, body, code] : cases) {
+    answer(status, body);
+    EXPECT_EQ(unexpected_response(*answer_, Retries::yes).code, code) << status << " " << body;
+  }
+}
+
 TEST_F(ResponseErrors, a_missing_local_file_is_not_mistaken_for_a_404) {
   answer_ = fail(ErrorCode::not_found, "open ca.pem: no such file");
   EXPECT_EQ(run({"kv", "get", "-recurse"}), exit_failed);
