@@ -72,6 +72,8 @@ std::string join_host_port(std::string_view host, std::int64_t port) {
   return shown + ":" + std::to_string(port);
 }
 
+bool is_loopback(std::string_view ip) { return ip.starts_with("127.") || ip == "::1"; }
+
 bool is_misspelt_address(std::string_view host) {
   if (host.contains(':')) return false;  // IPv6, which may end in an IPv4 address.
   const std::string_view name = host.ends_with('.') ? host.substr(0, host.size() - 1) : host;

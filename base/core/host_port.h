@@ -24,6 +24,9 @@ std::optional<HostPort> split_host_port(std::string_view text);
 /// "10.0.0.1:8300", "[::1]:8300". Brackets that `host` already has are kept.
 std::string join_host_port(std::string_view host, std::int64_t port);
 
+/// Returns true if `ip`, an address without port or brackets, is ::1 or begins with "127.".
+bool is_loopback(std::string_view ip);
+
 /// True for a host that getaddrinfo() would read as an IPv4 address although it is not written as
 /// four decimal numbers: `8501`, `127.1`, `0x7f000001`, `010.0.0.1`. Such names are never resolved,
 /// because the request would reach an unintended machine. This is the WHATWG URL rule ("ends in a

@@ -9,6 +9,7 @@
 #include "api/codec/writer.h"
 #include "api/model/acl.h"
 #include "api/model/security_step.h"
+#include "base/core/host_port.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/core/uuid.h"
@@ -89,7 +90,7 @@ Result<void> secure_founder(Host& host, const std::string& directory) {
 }  // namespace
 
 std::string private_settings(const AgentConfig& config) {
-  const bool is_loopback = config.bind_addr.starts_with("127.");
+  const bool is_ipv4_loopback = is_loopback(config.bind_addr) && !config.bind_addr.contains(':');
   return fmt::format(R"(server = true
 bootstrap = true
 data_dir = {}
@@ -107,7 +108,7 @@ ports {{ server = {}, serf_lan = {}, serf_wan = -1, https = -1, dns = -1 }}
                      in_quotes(config.data_dir), in_quotes(config.node_name),
                      in_quotes(config.node_id), in_quotes(config.datacenter),
                      in_quotes(domain_of(config)), in_quotes(config.advertise_addr),
-                     in_quotes(is_loopback ? config.bind_addr : loopback_address()),
+                     in_quotes(is_ipv4_loopback ? config.bind_addr : loopback_address()),
                      in_quotes(encode_base64(random_bytes(throwaway_key_bytes))),
                      config.ports.server, config.ports.serf_lan);
 }

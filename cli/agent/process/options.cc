@@ -141,7 +141,7 @@ daemon::StoreOptions store_options(const AgentConfig& config, const Identity& id
 
 std::string advertised_among(const std::vector<std::string>& addresses, const Identity& identity) {
   const auto is_local = [](const std::string& one) {
-    return one.starts_with("127.") || one == "::1" || one.starts_with("unix://");
+    return is_loopback(one) || one.starts_with("unix://");
   };
   const auto other = std::ranges::find_if_not(addresses, is_local);
   std::string host = other != addresses.end() ? *other : addresses.front();

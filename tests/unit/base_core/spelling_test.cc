@@ -10,6 +10,11 @@
 namespace conclave {
 namespace {
 
+TEST(Loopback, is_all_of_127_and_one_ipv6_address) {
+  for (const char* ip : {"127.0.0.1", "127.9.8.7", "::1"}) EXPECT_TRUE(is_loopback(ip)) << ip;
+  for (const char* ip : {"", "10.0.0.127", "::", "::11"}) EXPECT_FALSE(is_loopback(ip)) << ip;
+}
+
 TEST(Printable, escapes_terminal_control_characters) {
   EXPECT_EQ(printable("web"), "web");
   EXPECT_EQ(printable("\x1b[2Jweb\r\nfake  row\t\x7f"), "\\x1b[2Jweb\\r\\nfake  row\\t\\x7f");
