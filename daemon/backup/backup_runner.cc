@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/core/assert.h"
+#include "base/core/backoff.h"
 #include "base/core/thresholds.h"
 #include "base/core/utc.h"
 #include "base/run/file.h"
@@ -151,7 +152,7 @@ Task<void> BackupRunner::attempt(SharedAssignment assignment, Attempts Assignmen
   failures_.add();
   const Nanos now = clock_.boot_now();
   attempts.error = std::move(error);
-  attempts.delay = std::clamp<Nanos>(2 * attempts.delay, 1s, retry_delay_max);
+  attempts.delay = Backoff{1s, retry_delay_max}.after(attempts.delay);
   // A large snapshot that keeps failing must not occupy the disk all the time.
   attempts.next_at =
       now + std::max(attempts.delay, kind == &Assignment::shipping ? 0s : now - began);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/core/backoff.h"
 #include "base/core/host_port.h"
 #include "base/core/reason_text.h"
 #include "base/run/log.h"
@@ -161,7 +162,7 @@ Task<JobResult> Federation::join_configured() {
   }
   has_joined = is_linked || found.failures.empty();
   const bool is_full_pause = pause >= options.retry_interval;
-  pause = std::min(2 * pause, options.retry_interval);
+  pause = Backoff{redial_min, options.retry_interval}.after(pause);
   if (has_joined) co_return pause;
   if (logged_.is_new(found.failures.front(), parts_.clock.boot_now()))
     log_warn("wan", "Join WAN failed, will retry: {}", found.failures.front());

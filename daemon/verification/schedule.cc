@@ -1,7 +1,8 @@
 #include "daemon/verification/schedule.h"
 
 #include <algorithm>
-#include <cstdint>
+
+#include "base/core/backoff.h"
 
 namespace conclave::daemon {
 
@@ -12,12 +13,8 @@ std::optional<Nanos> next_verification(const api::VerificationState& state, Nano
   }
   const Nanos last = state.last ? state.ended_at : state.scheduled_at;
   if (last - now > interval) return now;
-  Nanos pause = interval;
-  if (state.not_passed > 0) {
-    constexpr std::uint64_t doublings_max = 16;
-    const std::int64_t factor = std::int64_t{1} << std::min(state.not_passed - 1, doublings_max);
-    pause = std::min(interval, verification_retry_min * factor);
-  }
+  const Backoff retry{verification_retry_min, interval};
+  const Nanos pause = state.not_passed > 0 ? retry.delay(state.not_passed) : interval;
   return last + std::min(pause, Nanos::max() - last);
 }
 
