@@ -13,7 +13,6 @@ constexpr Nanos allowance_period = std::chrono::milliseconds(200);
 
 void ClientAccount::charge(Nanos spent, Nanos now) {
   cpu_ns_.add(spent.count());
-  last_active_.store(now, std::memory_order_relaxed);
   const double share = cpu_limit();
   if (share == 0) return;
   const Nanos price(static_cast<std::int64_t>(static_cast<double>(spent.count()) / share));

@@ -35,8 +35,6 @@ class ClientAccount {
   /// Records time that a thread has spent for this client. `now` is of the boot clock.
   void charge(Nanos spent, Nanos now);
   Nanos cpu_time() const { return Nanos(cpu_ns_.value()); }
-  /// When the client was last charged.
-  Nanos last_active() const { return last_active_.load(std::memory_order_relaxed); }
 
   /// Limits the client to a share of one core, such as 0.05. Its requests then wait. 0 = no limit.
   void set_cpu_limit(double share);
@@ -60,7 +58,6 @@ class ClientAccount {
 
  private:
   Tally cpu_ns_;
-  std::atomic<Nanos> last_active_{};
   std::atomic<double> cpu_limit_{0};
   std::atomic<Nanos> paid_until_{};
 };
