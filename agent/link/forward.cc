@@ -3,18 +3,19 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <utility>
 
 #include "agent/link/link.h"
 #include "agent/link/stall_detector.h"
-#include "agent/link/under_way.h"
 #include "api/http/body_stream.h"
 #include "api/http/reason_header.h"
 #include "api/model/agent_catalog.h"
 #include "api/rest/routes.h"
 #include "api/rpc/forwarded.h"
 #include "api/rpc/repeat.h"
+#include "base/run/metrics.h"
 #include "base/run/run_on.h"
 
 namespace conclave::agent {
@@ -25,6 +26,22 @@ constexpr Nanos answer_max = std::chrono::seconds(60);
 /// A snapshot is made or restored before the answer begins.
 constexpr Nanos snapshot_max = std::chrono::minutes(10);
 constexpr Nanos look_max = std::chrono::seconds(4);
+
+/// Counts one request under way for as long as it exists.
+class UnderWay {
+ public:
+  UnderWay(std::shared_ptr<std::size_t> count, Gauge& gauge)
+      : count_(std::move(count)), gauge_(gauge) {
+    gauge_.set(static_cast<double>(++*count_));
+  }
+  ~UnderWay() { gauge_.set(static_cast<double>(--*count_)); }
+  UnderWay(const UnderWay&) = delete;
+  UnderWay& operator=(const UnderWay&) = delete;
+
+ private:
+  const std::shared_ptr<std::size_t> count_;
+  Gauge& gauge_;
+};
 
 api::Response text_response(int status, std::string text) {
   api::Response response;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -11,9 +12,9 @@
 #include <vector>
 
 #include "api/http/target.h"
-#include "api/http2/field_rules.h"
 #include "api/http2/fields.h"
 #include "base/core/assert.h"
+#include "base/core/text.h"
 #include "base/run/clock.h"
 #include "base/run/log.h"
 #include "base/run/sharing/memory_budget.h"
@@ -28,6 +29,62 @@ constexpr std::size_t write_bytes = 128 << 10;
 constexpr std::size_t small_input_bytes = 16 << 10;
 /// PINGs and SETTINGS whose acknowledgement the client has not read.
 constexpr std::size_t acknowledgements_max = 16'384;
+
+/// The rules for the header fields of one request (RFC 9113, 8.2 and 8.3), as leniently as gRPC's
+/// servers apply them. They replace nghttp2's, which refuse an authority such as
+/// `#initially=[http://a:2379]` from etcd's Go client 3.5.0, and values with spaces at their ends.
+/// No name or value that passes can end a line, and no field can frame the body differently.
+class FieldRules {
+ public:
+  /// Takes the next field of the head. False: the request is malformed.
+  bool add(std::string_view name, std::string_view value);
+  /// Whether the head has a method and a path.
+  bool is_complete() const;
+  /// Counts the bytes of the body.
+  void add_body(std::size_t bytes) { body_bytes_ += bytes; }
+  /// Whether the body so far agrees with its `content-length`.
+  bool has_valid_length(bool is_ended) const;
+
+ private:
+  std::uint8_t pseudo_fields_ = 0;  ///< A bit for each that was seen.
+  bool has_ordinary_field_ = false;
+  std::optional<std::uint64_t> declared_bytes_;
+  std::uint64_t body_bytes_ = 0;
+};
+
+constexpr std::string_view pseudo_names[] = {":method", ":path", ":scheme", ":authority"};
+constexpr unsigned required_pseudo_fields = 0b11;
+constexpr std::string_view http1_only_names[] = {"connection", "transfer-encoding", "upgrade"};
+
+const std::uint8_t* octets_of(std::string_view text) {
+  return reinterpret_cast<const std::uint8_t*>(text.data());
+}
+
+bool FieldRules::add(std::string_view name, std::string_view value) {
+  if (nghttp2_check_header_name(octets_of(name), name.size()) == 0 ||
+      nghttp2_check_header_value(octets_of(value), value.size()) == 0) {
+    return false;
+  }
+  if (name.starts_with(':')) {
+    const auto* const known = std::ranges::find(pseudo_names, name);
+    if (known == std::end(pseudo_names) || has_ordinary_field_) return false;
+    const auto bit = static_cast<std::uint8_t>(1 << (known - std::begin(pseudo_names)));
+    return (std::exchange(pseudo_fields_, pseudo_fields_ | bit) & bit) == 0 &&
+           (name != ":path" || !value.empty());
+  }
+  has_ordinary_field_ = true;
+  if (name != "content-length") return std::ranges::count(http1_only_names, name) == 0;
+  return !std::exchange(declared_bytes_, parse_u64(value)) && declared_bytes_;
+}
+
+bool FieldRules::is_complete() const {
+  return (pseudo_fields_ & required_pseudo_fields) == required_pseudo_fields;
+}
+
+bool FieldRules::has_valid_length(bool is_ended) const {
+  return !declared_bytes_ ||
+         (is_ended ? body_bytes_ == *declared_bytes_ : body_bytes_ <= *declared_bytes_);
+}
 
 class Http2Server final : public Multiplexer {
  public:

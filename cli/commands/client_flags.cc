@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cctype>
 #include <chrono>
@@ -19,7 +20,6 @@
 #include "base/core/text.h"
 #include "base/run/file.h"
 #include "cli/commands/acl/admin_access.h"
-#include "cli/commands/acl/hidden_results.h"
 
 namespace conclave::cli {
 namespace {
@@ -115,6 +115,33 @@ bool names_token_or_address(const ParsedFlags& flags, const Terminal& terminal) 
       return true;
   }
   return flags.value("http-addr") || flags.value("token") || flags.value("token-file");
+}
+
+bool is_empty_listing(const api::ClientRequest& request, const api::ClientResponse& response) {
+  if (request.method != "GET") return false;
+  const std::string_view body = trim_spaces(response.body);
+  if (response.status == 200) return body == "[]" || body == "{}" || body == "null";
+  // An empty list of keys is a 404. A single key that the token may not read is a 403.
+  const std::string& target = request.target.empty() ? request.url : request.target;
+  return response.status == 404 &&
+         std::ranges::any_of(std::array{"?recurse", "&recurse", "?keys", "&keys"},
+                             [&](const char* parameter) { return target.contains(parameter); });
+}
+
+/// Returns a line for standard error if permissions may be why the response lists nothing, or else
+/// "". Servers tell only a request with a token that they left something out, so that a stranger
+/// cannot probe for names. For other requests, the line follows from the default policy.
+std::string_view hidden_results_note(const api::ClientRequest& request,
+                                     const api::ClientResponse& response) {
+  if (!is_empty_listing(request, response)) return {};
+  if (response.header("x-consul-results-filtered-by-acls") == "true") {
+    return "Note: there are results, but this token lacks the permission to read them.";
+  }
+  const bool has_token = std::ranges::any_of(
+      request.headers, [](const auto& header) { return header.name == "X-Consul-Token"; });
+  if (has_token || response.header("x-consul-default-acl-policy") != "deny") return {};
+  return "Note: no token was given, so results that need a permission are hidden. Use -token-file "
+         "or CONSUL_HTTP_TOKEN.";
 }
 
 std::string escape(std::string_view text, std::string_view also_plain) {
