@@ -14,14 +14,11 @@
 #include <vector>
 
 #include "api/model/field.h"
-#include "api/rpc/rpc.h"
+#include "api/rpc/call.h"
 #include "base/core/result.h"
 #include "base/net/tls/tls_keyring.h"
 
 namespace conclave::api {
-
-/// The number that this exchange has among RpcMethod's.
-inline constexpr RpcMethod exchange_keyring{13};
 
 /// Request and reply of exchange_keyring, and, as JSON, the file. Fields are only ever added.
 struct KeyringRecord {
@@ -64,5 +61,9 @@ class ClusterKeyring {
   std::string path_;
   std::shared_ptr<TlsKeyring> tls_;
 };
+
+/// Both nodes keep the newer of their keyrings.
+inline constexpr RpcCall<KeyringRecord, KeyringRecord> exchange_keyring_rpc{
+    RpcMethod::exchange_keyring, RpcCaller::any_node, std::chrono::seconds(5)};
 
 }  // namespace conclave::api

@@ -12,6 +12,10 @@
 
 namespace conclave::api {
 
+/// The called server answers an HTTP request as if a client had sent it. A body may follow the
+/// reply, so the functions below encode both, and the caller uses LastingRpc::call_until().
+inline constexpr RpcRow http_rpc{RpcMethod::http, RpcCaller::any_node, computed_timeout};
+
 /// Names the node whose agent the client asked, if that is not this one. Handlers need it for
 /// sessions, events and distances, which are those of that node.
 inline constexpr std::string_view asked_node_header = "x-conclave-node";

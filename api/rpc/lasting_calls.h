@@ -1,8 +1,7 @@
 #pragma once
 
 /// Calls that last for as long as somebody waits, such as blocking queries and answers without an
-/// end: the caller can give one up, and its handler is told. Also the methods that agents call;
-/// their numbers continue those in rpc.h.
+/// end: the caller can give one up, and its handler is told.
 
 #include <functional>
 #include <memory>
@@ -13,15 +12,6 @@
 #include "api/rpc/rpc.h"
 
 namespace conclave::api {
-
-/// From an agent to its server: the agent is alive. daemon/members answers these three.
-inline constexpr RpcMethod renew_node{10};
-/// From a server to the leader: these agents are alive.
-inline constexpr RpcMethod pass_leases{11};
-/// The member table.
-inline constexpr RpcMethod list_members{12};
-/// The leader has another server run a probe; daemon/agentless/second_opinions.h.
-inline constexpr RpcMethod repeat_probe{36};
 
 /// Tells the handler of a call that nobody waits for the answer any more: the caller gave up, or
 /// its connection ended. On the loop that serves the port.

@@ -14,38 +14,64 @@
 
 namespace conclave::api {
 
-/// Numbers are part of the protocol: only ever added.
+/// The numbers are part of the protocol, so they are only ever added. Each method has a row named
+/// `<method>_rpc` in the folder of its feature (see call.h).
 enum class RpcMethod : std::uint8_t {
-  propose = 1,        ///< A command for the leader; daemon/replica.
-  read_index = 2,     ///< Up to where a follower must have applied before it reads; daemon/replica.
-  renew_session = 3,  ///< daemon/expiry.
-  introduce = 4,      ///< Who are you, whom do you know: joining and discovery; daemon/members.
-  join = 5,           ///< Let this node in; the leader's; daemon/members.
-  leave = 6,          ///< This node goes; the leader's; daemon/members.
-  bootstrap = 7,      ///< Proposing and accepting a first configuration; daemon/members.
-  http = 8,           ///< Answer this HTTP request as if a client had sent it to you.
-  snapshot_file = 9,  ///< A piece of a file that a restore command names.
-  // 10 to 12: lasting_calls.h. 13: cluster_keyring.h. 14: daemon/security/acl_reconciler.h.
-  tell_security = 15,     ///< How far a node has closed itself, and what is new; daemon/members.
-  pass_security = 16,     ///< The same, passed on by the node's server to the leader.
-  list_security = 17,     ///< What nodes have told this server; for the leader.
-  enrol = 18,             ///< A node without a certificate wants one; passed on to the leader.
-  renew_etcd_lease = 19,  ///< daemon/expiry/timer_kinds.h.
-  link_ping = 20,         ///< Only between datacenters, like the next; daemon/federation/links.h.
+  propose = 1,
+  read_index = 2,
+  renew_session = 3,
+  introduce = 4,
+  join = 5,
+  leave = 6,
+  bootstrap = 7,
+  http = 8,
+  snapshot_file = 9,
+  renew_node = 10,
+  pass_leases = 11,
+  list_members = 12,
+  exchange_keyring = 13,
+  exchange_seal = 14,
+  tell_security = 15,
+  pass_security = 16,
+  list_security = 17,
+  enrol = 18,
+  renew_etcd_lease = 19,
+  link_ping = 20,
   link_request = 21,
-  renew_zookeeper_session = 22,  ///< daemon/expiry/timer_kinds.h.
-  zookeeper_watches = 23,        ///< daemon/zookeeper/server/watch_reports.h.
-  backup_duty = 24,              ///< daemon/backup/assignment.h.
-  replica_digest = 25,           ///< daemon/verification.
-  recent_metrics = 26,           ///< daemon/trends.
-  remove_server = 27,  ///< An operator's request, passed on to the leader; daemon/members.
-  node_facts = 28,     ///< daemon/problems, like the next.
+  renew_zookeeper_session = 22,
+  zookeeper_watches = 23,
+  backup_duty = 24,
+  replica_digest = 25,
+  recent_metrics = 26,
+  remove_server = 27,
+  node_facts = 28,
   problems = 29,
-  client_usage = 30,  ///< daemon/clients, like the next.
+  client_usage = 30,
   client_control = 31,
-  shrink_files = 32,     ///< daemon/space.
-  try_destination = 33,  ///< daemon/backup.
-  report_checks = 34,    ///< daemon/agentless.
+  shrink_files = 32,
+  try_destination = 33,
+  report_checks = 34,
+  ask_supported_level = 35,
+  repeat_probe = 36,
+};
+
+/// The nodes that may make a call.
+enum class RpcCaller : std::uint8_t {
+  server,    ///< The call bypasses the rules for clients, so it needs RpcPeer::may_serve.
+  any_node,  ///< Agents may call too, so the handler checks what the caller may do.
+};
+
+/// The timeout of a row whose callers all compute their own.
+inline constexpr Nanos computed_timeout{};
+
+/// The rules of one method. No column has a default.
+struct RpcRow {
+  constexpr RpcRow(RpcMethod number, RpcCaller permitted, Nanos usual_timeout)
+      : method(number), caller(permitted), timeout(usual_timeout) {}
+
+  RpcMethod method;
+  RpcCaller caller;
+  Nanos timeout;
 };
 
 /// The caller, as it introduced itself.
@@ -82,7 +108,8 @@ using RpcHandler = std::function<Task<Result<std::string>>(RpcPeer peer, std::st
 class RpcHandlers {
  public:
   virtual ~RpcHandlers() = default;
-  virtual void add(RpcMethod method, RpcHandler handler) = 0;
+  /// The handler gets the request undecoded, and only from callers that the row permits.
+  virtual void add(const RpcRow& row, RpcHandler handler) = 0;
 };
 
 }  // namespace conclave::api

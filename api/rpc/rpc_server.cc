@@ -68,7 +68,7 @@ struct RpcServer::State : std::enable_shared_from_this<State> {
   std::list<std::shared_ptr<Served>> served;
   Timer sweep_timer;
 
-  std::map<RpcMethod, RpcHandler> plain_handlers;  ///< Branches relay calls to these.
+  std::list<std::pair<RpcRow, RpcHandler>> plain_handlers;  ///< Branches relay calls to these.
   std::vector<State*> branches;
   State* trunk = nullptr;                    ///< Of a branch.
   std::atomic<std::size_t> connections = 0;  ///< Also those on their way to this loop.
@@ -100,9 +100,9 @@ struct RpcServer::State : std::enable_shared_from_this<State> {
   }
 
   /// Makes this branch relay the method.
-  void relay(RpcMethod method, const RpcHandler& handler) {
-    handlers->emplace(
-        method, [this, &handler](RpcPeer peer, std::string body, const std::shared_ptr<CallEnd>&) {
+  void relay(const RpcRow& row, const RpcHandler& handler) {
+    handlers->add(
+        row, [this, &handler](RpcPeer peer, std::string body, const std::shared_ptr<CallEnd>&) {
           return relay_call(&setting->loop, &trunk->setting->loop, &handler, std::move(peer),
                             std::move(body));
         });
@@ -160,8 +160,7 @@ RpcServer::RpcServer(Loop& loop, RpcServer& main, Metrics& metrics)
     : RpcServer(loop, main.state_->setting->options, nullptr, nullptr, metrics) {
   state_->trunk = main.state_.get();
   state_->trunk->branches.push_back(state_.get());
-  for (const auto& [method, handler] : state_->trunk->plain_handlers)
-    state_->relay(method, handler);
+  for (const auto& [row, handler] : state_->trunk->plain_handlers) state_->relay(row, handler);
 }
 
 RpcServer::~RpcServer() {
@@ -169,16 +168,16 @@ RpcServer::~RpcServer() {
   state_->stop();
 }
 
-void RpcServer::add(RpcMethod method, RpcHandler handler) {
-  const RpcHandler& kept = state_->plain_handlers[method] = std::move(handler);
-  add_lasting(method, [&kept](RpcPeer peer, std::string body, const std::shared_ptr<CallEnd>&) {
+void RpcServer::add(const RpcRow& row, RpcHandler handler) {
+  const RpcHandler& kept = state_->plain_handlers.emplace_back(row, std::move(handler)).second;
+  add_lasting(row, [&kept](RpcPeer peer, std::string body, const std::shared_ptr<CallEnd>&) {
     return reply_of(kept(std::move(peer), std::move(body)));
   });
-  for (State* const branch : state_->branches) branch->relay(method, kept);
+  for (State* const branch : state_->branches) branch->relay(row, kept);
 }
 
-void RpcServer::add_lasting(RpcMethod method, LastingHandler handler) {
-  const bool is_first = state_->handlers->emplace(method, std::move(handler)).second;
+void RpcServer::add_lasting(const RpcRow& row, LastingHandler handler) {
+  const bool is_first = state_->handlers->add(row, std::move(handler));
   CONCLAVE_ASSERT_WHY(is_first, "a method must have only one handler");
 }
 

@@ -27,8 +27,8 @@ class RpcServer final : public RpcHandlers {
   RpcServer& operator=(const RpcServer&) = delete;
 
   /// Each method has one handler.
-  void add(RpcMethod method, RpcHandler handler) override;
-  void add_lasting(RpcMethod method, LastingHandler handler);
+  void add(const RpcRow& row, RpcHandler handler) override;
+  void add_lasting(const RpcRow& row, LastingHandler handler);
   /// Judges and answers a hello for Purpose::rpc, and serves the connection until it ends.
   void accept(std::shared_ptr<FramedStream> stream, const Hello& hello);
   /// Answers new calls with ErrorCode::io, so that they are made elsewhere: this node is stopping.

@@ -15,40 +15,6 @@ namespace {
 constexpr unsigned patience_factor = 3;
 constexpr Nanos look_again = std::chrono::minutes(1);
 
-/// The exchange of the keys that secrets are sealed with (daemon/security/acl_reconciler.h).
-constexpr RpcMethod exchange_seal{14};
-
-/// What only servers have reason to call: it goes past the rules for clients.
-bool is_for_servers(RpcMethod method) {
-  switch (method) {
-    case RpcMethod::propose:
-    case RpcMethod::read_index:
-    case RpcMethod::renew_session:
-    case RpcMethod::renew_etcd_lease:
-    case RpcMethod::renew_zookeeper_session:
-    case RpcMethod::report_checks:
-    case RpcMethod::zookeeper_watches:
-    case RpcMethod::backup_duty:
-    case RpcMethod::replica_digest:
-    case RpcMethod::recent_metrics:
-    case RpcMethod::remove_server:
-    case RpcMethod::node_facts:
-    case RpcMethod::problems:
-    case RpcMethod::client_usage:
-    case RpcMethod::client_control:
-    case RpcMethod::shrink_files:
-    case RpcMethod::try_destination:
-    case RpcMethod::bootstrap:
-    case RpcMethod::snapshot_file:
-    case RpcMethod::pass_security:
-    case RpcMethod::list_security:
-    case RpcMethod::enrol:
-      return true;
-    default:
-      return method == pass_leases || method == exchange_seal || method == repeat_probe;
-  }
-}
-
 }  // namespace
 
 Served::Served(std::shared_ptr<RpcSetting> setting, std::shared_ptr<const RpcHandlerTable> handlers,
@@ -161,7 +127,8 @@ Result<void> Served::begin(const RpcFrame& frame) {
     refuse_call(call->id, ErrorCode::io, "this node is stopping");
     return {};
   }
-  if (is_for_servers(call->method) && !stream_->peer_may_serve()) {
+  const RpcHandlerTable::Entry* const entry = handlers_->find(call->method);
+  if (entry != nullptr && entry->caller == RpcCaller::server && !stream_->peer_may_serve()) {
     refuse_call(call->id, ErrorCode::denied,
                 "the caller's certificate is not a server certificate");
     return {};
@@ -177,19 +144,19 @@ Result<void> Served::begin(const RpcFrame& frame) {
     return fail(ErrorCode::corrupt, "the peer used the same ID for two calls");
   }
   ++tasks_;
-  setting_->loop.spawn("rpc call", answer(shared_from_this(), std::move(*call), std::move(end)));
+  setting_->loop.spawn("rpc call",
+                       answer(shared_from_this(), entry, std::move(*call), std::move(end)));
   return {};
 }
 
-Task<void> Served::answer(std::shared_ptr<Served> self, Inbox::Whole call,
-                          std::shared_ptr<CallEnd> end) {
-  const auto handler = self->handlers_->find(call.method);
-  if (handler == self->handlers_->end()) {
+Task<void> Served::answer(std::shared_ptr<Served> self, const RpcHandlerTable::Entry* entry,
+                          Inbox::Whole call, std::shared_ptr<CallEnd> end) {
+  if (entry == nullptr) {
     self->reply(call.id,
                 fail(ErrorCode::not_found, fmt::format("method {} is not supported here",
                                                        static_cast<unsigned>(call.method))));
   } else {
-    Result<RpcReply> result = co_await handler->second(self->peer_, std::move(call.body), end);
+    Result<RpcReply> result = co_await entry->handler(self->peer_, std::move(call.body), end);
     if (result && result->body != nullptr) {
       co_await send_body(self, call.id, std::move(*result), end);
     } else if (result) {

@@ -13,7 +13,27 @@
 
 namespace conclave::api {
 
-using RpcHandlerTable = std::map<RpcMethod, LastingHandler>;
+/// The handlers of a port, each with the callers that its row permits.
+class RpcHandlerTable {
+ public:
+  struct Entry {
+    RpcCaller caller;
+    LastingHandler handler;
+  };
+
+  /// Returns false and changes nothing if the method has a handler already.
+  bool add(const RpcRow& row, LastingHandler handler) {
+    return entries_.emplace(row.method, Entry{row.caller, std::move(handler)}).second;
+  }
+  /// Returns nullptr if the method has no handler. An entry lives as long as the table.
+  const Entry* find(RpcMethod method) const {
+    const auto at = entries_.find(method);
+    return at == entries_.end() ? nullptr : &at->second;
+  }
+
+ private:
+  std::map<RpcMethod, Entry> entries_;
+};
 
 /// The progress of a body that follows a reply. Lives on the frame of the task that sends it.
 struct DepartingBody {
@@ -45,8 +65,9 @@ class Served : public std::enable_shared_from_this<Served> {
  private:
   friend class Duplex;
 
-  static Task<void> answer(std::shared_ptr<Served> self, Inbox::Whole call,
-                           std::shared_ptr<CallEnd> end);
+  /// `entry` is null if the method has no handler.
+  static Task<void> answer(std::shared_ptr<Served> self, const RpcHandlerTable::Entry* entry,
+                           Inbox::Whole call, std::shared_ptr<CallEnd> end);
   Task<Result<void>> read_calls();
   /// Tells all handlers that nobody waits any more.
   void abandon_calls();

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "api/http/probe_target.h"
-#include "api/model/record.h"
 #include "api/rpc/lasting_calls.h"
 #include "base/core/printable.h"
 #include "base/core/reason_text.h"
@@ -118,9 +117,8 @@ CheckLeader::CheckLeader(const ReplicaJobParts& parts, const LeaderOptions& opti
   parts.replica.on_changes([this](const std::shared_ptr<const ChangeSet>& changes) {
     if (job_.status().is_active) follow(*changes);
   });
-  parts.handlers->add(api::repeat_probe, [this](const api::RpcPeer&, std::string body) {
-    return repeat_probe(std::move(body));
-  });
+  api::serve(*parts.handlers, repeat_probe_rpc,
+             [this](const api::RpcPeer&, ProbeCall call) { return repeat_probe(std::move(call)); });
 }
 
 void CheckLeader::reconfigure(const LeaderOptions& options) {
@@ -311,14 +309,12 @@ Task<agent::CheckResult> CheckLeader::doubt(std::string key, std::uint64_t versi
   co_return *opinion;
 }
 
-Task<Result<std::string>> CheckLeader::repeat_probe(std::string body) {
-  CONCLAVE_CO_TRY_ASSIGN(const auto call, api::decode_record<ProbeCall>(body));
+Task<Result<ProbeAnswer>> CheckLeader::repeat_probe(ProbeCall call) {
   auto check = definition_to_repeat(parts_.reader.open().rows(), call, options_);
   if (!check) co_return std::unexpected(check.error());
   agent::CheckResult result = co_await port_.run_once(std::move(*check));
-  co_return api::encode_record(ProbeAnswer{std::string(agent::status_text(result.status)),
-                                           std::move(result.output),
-                                           result.contact == agent::Contact::silence});
+  co_return ProbeAnswer{std::string(agent::status_text(result.status)), std::move(result.output),
+                        result.contact == agent::Contact::silence};
 }
 
 Beat CheckLeader::beat(const std::string& key, Heartbeat& heartbeat) {

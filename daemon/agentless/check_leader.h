@@ -81,7 +81,7 @@ class CheckLeader {
   void warn_of_probe(const ReadRows& rows, const std::string& name);
   void observe(const std::string& key, agent::CheckResult result);
   Beat beat(const std::string& key, Heartbeat& heartbeat);
-  Task<Result<std::string>> repeat_probe(std::string body);
+  Task<Result<ProbeAnswer>> repeat_probe(ProbeCall call);
   void wake_if_due();
   void show_gauges();
   Task<JobResult> write_due(JobRun run);

@@ -26,8 +26,8 @@ std::size_t bytes_of(const Heartbeat& heartbeat) {
 
 Heartbeats::Heartbeats(const ReplicaJobParts& parts, CheckLeader& leader)
     : parts_(parts), leader_(leader) {
-  parts.handlers->add(api::RpcMethod::report_checks, [this](const api::RpcPeer&, std::string body) {
-    return answer_call(std::move(body));
+  api::serve(*parts.handlers, report_checks_rpc, [this](const api::RpcPeer&, HeartbeatCall call) {
+    return leader_.take_heartbeats(std::move(call));
   });
 }
 
@@ -77,18 +77,12 @@ Task<void> Heartbeats::call_with(std::shared_ptr<Batch> batch, Nanos timeout) {
   next_call_at_ = clock.boot_now() + call_spacing;
   if (forming_ == batch) forming_.reset();
   const std::size_t count = batch->call.heartbeats.size();
-  auto answers = co_await call_node<HeartbeatAnswers>(
-      parts_.rpc, batch->address, api::RpcMethod::report_checks, std::move(batch->call), timeout);
+  auto answers =
+      co_await api::ask(*parts_.rpc, batch->address, report_checks_rpc, batch->call, timeout);
   if (answers && answers->answers.size() != count)
     answers = fail(ErrorCode::failed, "the leader has not answered every heartbeat");
   batch->answers = std::move(answers);
   batch->arrived.notify_all();
-}
-
-Task<Result<std::string>> Heartbeats::answer_call(std::string body) {
-  CONCLAVE_CO_TRY_ASSIGN(auto call, api::decode_record<HeartbeatCall>(body));
-  CONCLAVE_CO_TRY_ASSIGN(const auto all, co_await leader_.take_heartbeats(std::move(call)));
-  co_return api::encode_record(all);
 }
 
 }  // namespace conclave::daemon::agentless

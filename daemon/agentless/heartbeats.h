@@ -38,7 +38,6 @@ class Heartbeats {
   Task<Result<Beat>> take_here(Heartbeat heartbeat);
   Task<Result<Beat>> forward(std::string address, Heartbeat heartbeat, Nanos timeout);
   Task<void> call_with(std::shared_ptr<Batch> batch, Nanos timeout);
-  Task<Result<std::string>> answer_call(std::string body);
 
   const ReplicaJobParts parts_;
   CheckLeader& leader_;

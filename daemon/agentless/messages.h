@@ -1,13 +1,14 @@
 #pragma once
 
 /// The records of RpcMethod::report_checks, which passes heartbeats on to the leader, and of
-/// api::repeat_probe.
+/// RpcMethod::repeat_probe.
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
 #include "api/model/field.h"
+#include "api/rpc/call.h"
 
 namespace conclave::daemon::agentless {
 
@@ -86,5 +87,12 @@ struct ProbeAnswer {
                            api::field(3, "Silence", &ProbeAnswer::is_silence)};
   }
 };
+
+/// A follower passes heartbeats on to the leader.
+inline constexpr api::RpcCall<HeartbeatCall, HeartbeatAnswers> report_checks_rpc{
+    api::RpcMethod::report_checks, api::RpcCaller::server, api::computed_timeout};
+/// The leader has another server run a probe (second_opinions.h).
+inline constexpr api::RpcCall<ProbeCall, ProbeAnswer> repeat_probe_rpc{
+    api::RpcMethod::repeat_probe, api::RpcCaller::server, api::computed_timeout};
 
 }  // namespace conclave::daemon::agentless

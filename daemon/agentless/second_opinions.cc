@@ -4,11 +4,8 @@
 #include <chrono>
 #include <utility>
 
-#include "api/rpc/lasting_calls.h"
 #include "base/core/thresholds.h"
-#include "base/run/run_together.h"
 #include "base/run/sleep.h"
-#include "daemon/replica/call_leader.h"
 
 namespace conclave::daemon::agentless {
 namespace {
@@ -58,11 +55,10 @@ Task<std::optional<agent::CheckResult>> SecondOpinions::ask(std::string key, Pro
 Task<std::optional<agent::CheckResult>> SecondOpinions::best_of(std::string key, ProbeCall call,
                                                                 std::vector<std::string> voters,
                                                                 Nanos timeout) {
-  std::vector<Task<Result<ProbeAnswer>>> calls;
-  calls.reserve(voters.size());
-  for (const std::string& voter : voters)
-    calls.push_back(call_node<ProbeAnswer>(parts_.rpc, voter, api::repeat_probe, call, timeout));
-  auto answers = co_await run_together(&parts_.jobs.loop(), "second opinion", std::move(calls));
+  auto answers = co_await api::ask_all(
+      parts_.jobs.loop(), "second opinion", voters, [&](const std::string& voter) {
+        return api::ask(*parts_.rpc, voter, repeat_probe_rpc, call, timeout);
+      });
   std::optional<agent::CheckResult> best;
   for (std::size_t i = 0; i < voters.size(); ++i) {
     const auto status = answers[i] ? agent::parse_status(answers[i]->status) : std::nullopt;

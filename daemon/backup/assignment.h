@@ -14,6 +14,7 @@
 
 #include "api/model/backup.h"
 #include "api/model/field.h"
+#include "api/rpc/call.h"
 
 namespace conclave::daemon::backup {
 
@@ -83,5 +84,8 @@ class Roster {
   std::optional<Nanos> failing_since_;
   std::map<std::string, Nanos> failed_at_;
 };
+
+inline constexpr api::RpcCall<AssignmentCall, AssignmentReply> backup_duty_rpc{
+    api::RpcMethod::backup_duty, api::RpcCaller::server, std::chrono::seconds(2)};
 
 }  // namespace conclave::daemon::backup

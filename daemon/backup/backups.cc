@@ -9,18 +9,15 @@
 #include "api/cloud/object_store/envelope.h"
 #include "api/cloud/object_store/object_store.h"
 #include "api/model/backup_age.h"
-#include "api/model/record.h"
 #include "base/core/utc.h"
 #include "base/run/blocking/detached_call.h"
 #include "base/run/file.h"
 #include "base/run/log.h"
 #include "base/run/run_on.h"
-#include "base/run/run_together.h"
 #include "base/run/sleep.h"
 #include "daemon/backup/backup_runner.h"
 #include "daemon/backup/destination.h"
 #include "daemon/backup/guarded_store.h"
-#include "daemon/replica/call_leader.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/restore/aftermath.h"
 #include "daemon/tables/single_rows.h"
@@ -31,7 +28,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Nanos assignment_period = 1s;
-constexpr Nanos assignment_call_timeout = 2s;
 /// Long enough for an election, so that shipping goes on through it.
 constexpr Nanos assignment_lease = 15s;
 constexpr Nanos work_period = 100ms;
@@ -123,9 +119,9 @@ Backups::Backups(backup::Parts parts)
     return clock_.time_of_entry(time.wall_time, time.cluster_time_ms);
   });
   backup::serve_destination_trials(&parts_);
-  parts_.handlers.add(api::RpcMethod::backup_duty, [this](const api::RpcPeer&, std::string body) {
-    return answer_encoded(std::move(body));
-  });
+  api::serve(
+      parts_.handlers, backup::backup_duty_rpc,
+      [this](const api::RpcPeer&, backup::AssignmentCall call) { return answer(std::move(call)); });
   // The first tick turns the change log on before the Raft log is replayed.
   parts_.jobs.add({.name = "backups",
                    .begin = [this] { tick(); },
@@ -254,11 +250,9 @@ Task<JobResult> Backups::assign(JobRun run) {
   assignment.term = parts_.raft.term().value;
   assignment.now =
       feature_level(reader_->open().rows()) >= restore_rules_level ? clock_.wall_now() : Nanos{};
-  std::vector<Task<backup::Candidate>> calls;
-  for (raft::Server& server : parts_.raft.configuration().servers)
-    calls.push_back(call(std::move(server), assignment));
   const auto candidates =
-      co_await run_together(&parts_.main, "backup assignment", std::move(calls));
+      co_await api::ask_all(parts_.main, "backup assignment", parts_.raft.configuration().servers,
+                            [&](const raft::Server& server) { return call(server, assignment); });
   if (run.is_cancelled() || assignment_.term != assignment.term || !stored_state().is_on())
     co_return JobResult();
   assignment.assignee = roster_.choose(candidates, parts_.clock.boot_now());
@@ -281,9 +275,7 @@ Task<backup::Candidate> Backups::call(raft::Server server, backup::AssignmentCal
     candidate.reply = answer(std::move(assignment));
     co_return candidate;
   }
-  auto reply = co_await call_node<backup::AssignmentReply>(
-      &parts_.rpc, server.address, api::RpcMethod::backup_duty, std::move(assignment),
-      assignment_call_timeout);
+  auto reply = co_await api::ask(parts_.rpc, server.address, backup::backup_duty_rpc, assignment);
   if (reply) candidate.reply = std::move(*reply);
   co_return candidate;
 }
@@ -301,11 +293,6 @@ backup::AssignmentReply Backups::answer(backup::AssignmentCall assignment) {
     if (!is_assigned()) log_.drop_through(assignment_.progress.shipped);
   }
   return {.is_ready = is_ready_ && log_.is_on(), .progress = runner_->progress()};
-}
-
-Task<Result<std::string>> Backups::answer_encoded(std::string body) {
-  CONCLAVE_CO_TRY_ASSIGN(auto assignment, api::decode_record<backup::AssignmentCall>(body));
-  co_return api::encode_record(answer(std::move(assignment)));
 }
 
 api::BackupReport Backups::report_of(const api::BackupState& state) const {

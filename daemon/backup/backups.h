@@ -59,7 +59,6 @@ class Backups {
   Task<JobResult> assign(JobRun run);
   Task<backup::Candidate> call(raft::Server server, backup::AssignmentCall assignment);
   backup::AssignmentReply answer(backup::AssignmentCall assignment);
-  Task<Result<std::string>> answer_encoded(std::string body);
   api::BackupReport report_of(const api::BackupState& state) const;
   void show(const api::BackupState& state);
   Task<api::BackupReport> report_on_main();

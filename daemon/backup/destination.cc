@@ -2,25 +2,19 @@
 
 #include <fmt/format.h>
 
-#include <chrono>
 #include <tuple>
 #include <utility>
 #include <vector>
 
-#include "api/model/record.h"
 #include "base/core/humanize.h"
 #include "base/run/blocking/detached_call.h"
-#include "base/run/run_together.h"
 #include "daemon/backup/guarded_store.h"
 
 namespace conclave::daemon::backup {
 namespace {
 
-constexpr Nanos trial_max = std::chrono::seconds(5);
-
 /// Returns why it failed, or "".
-Task<Result<std::string>> try_here(const Parts* parts, std::string body) {
-  CONCLAVE_CO_TRY_ASSIGN(const auto schedule, api::decode_record<api::BackupSchedule>(body));
+Task<Result<std::string>> try_here(const Parts* parts, api::BackupSchedule schedule) {
   const auto cancelled = std::make_shared<std::atomic<bool>>(false);
   const auto repository = open_repository(schedule, parts->seal, parts->cluster_id(), cancelled);
   if (!repository) co_return repository.error().message;
@@ -55,23 +49,19 @@ bool has_other_access(const api::BackupSchedule& one, const api::BackupSchedule&
 }
 
 void serve_destination_trials(const Parts* parts) {
-  parts->handlers.add(
-      api::RpcMethod::try_destination,
-      [parts](const api::RpcPeer&, std::string body) { return try_here(parts, std::move(body)); });
+  api::serve(parts->handlers, try_destination_rpc,
+             [parts](const api::RpcPeer&, api::BackupSchedule schedule) {
+               return try_here(parts, std::move(schedule));
+             });
 }
 
 Task<Trial> try_on_all_servers(const Parts* parts, api::BackupSchedule schedule) {
   const std::vector<raft::Server> servers = parts->raft.configuration().servers;
-  const std::string body = api::encode_record(schedule);
-  std::vector<Task<Result<std::string>>> calls;
-  calls.reserve(servers.size());
-  for (const raft::Server& server : servers) {
-    calls.push_back(server.id.value == parts->node_id
-                        ? try_here(parts, body)
-                        : parts->rpc.call(server.address, api::RpcMethod::try_destination, body,
-                                          trial_max + std::chrono::seconds(1)));
-  }
-  const auto answers = co_await run_together(&parts->main, "destination trial", std::move(calls));
+  const auto answers = co_await api::ask_all(
+      parts->main, "destination trial", servers, [&](const raft::Server& server) {
+        if (server.id.value == parts->node_id) return try_here(parts, schedule);
+        return api::ask(parts->rpc, server.address, try_destination_rpc, schedule);
+      });
   std::vector<std::string> failed;
   std::vector<std::string> silent;
   std::string reason;

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "api/model/backup.h"
+#include "api/rpc/call.h"
 #include "daemon/backup/parts.h"
 #include "daemon/backup/repository.h"
 
@@ -19,6 +20,11 @@ Result<std::shared_ptr<Repository>> open_repository(
 
 /// Whether the two differ in what decides if a server can store objects.
 bool has_other_access(const api::BackupSchedule& one, const api::BackupSchedule& other);
+
+inline constexpr Nanos trial_max = std::chrono::seconds(5);
+/// The reply says why the server cannot store an object at the destination, or is empty.
+inline constexpr api::RpcCall<api::BackupSchedule, std::string> try_destination_rpc{
+    api::RpcMethod::try_destination, api::RpcCaller::server, trial_max + std::chrono::seconds(1)};
 
 /// Answers RpcMethod::try_destination from now on. Main thread, like the next.
 void serve_destination_trials(const Parts* parts);

@@ -8,21 +8,16 @@
 #include <tuple>
 #include <utility>
 
-#include "api/model/record.h"
 #include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "base/run/log.h"
 #include "base/run/run_on.h"
-#include "base/run/run_together.h"
 #include "base/run/sharing/client_connection.h"
 #include "daemon/clients/messages.h"
-#include "daemon/replica/call_leader.h"
 
 namespace conclave::daemon {
 namespace {
 
-constexpr Nanos census_timeout = std::chrono::seconds(1);
-constexpr Nanos control_timeout = std::chrono::seconds(2);
 /// The list waits for no turn, so this bounds the work that its readers can cause.
 constexpr Nanos census_reused_for = std::chrono::milliseconds(250);
 constexpr Nanos spread_period = std::chrono::seconds(2);
@@ -70,12 +65,15 @@ ClientDirectory::ClientDirectory(JobRunner& jobs, ClusterOperations& cluster, ap
       node_name_(std::move(node_name)),
       spread_job_(
           jobs.add({.name = "client_limits", .run = [this](JobRun) { return spread_limits(); }})) {
-  handlers.add(api::RpcMethod::client_usage, [this](const api::RpcPeer&, std::string body) {
-    return answer_usage(std::move(body));
+  api::serve(handlers, client_usage_rpc, [this](const api::RpcPeer&, ClientUsageCall call) {
+    return answer_usage(std::move(call));
   });
-  handlers.add(api::RpcMethod::client_control, [this](const api::RpcPeer&, std::string body) {
-    return answer_control(std::move(body));
-  });
+  api::serve(handlers, client_control_rpc,
+             [this](const api::RpcPeer&, const ClientControlCall& call) {
+               learn(call.limits);
+               if (!call.disconnected.empty()) disconnect_here(call.disconnected);
+               return Result<void>();
+             });
 }
 
 Task<api::ClientReport> ClientDirectory::report(const ClientOrder* order, std::size_t count) {
@@ -96,14 +94,9 @@ Task<ClientUsageReply> ClientDirectory::own_unpermitted() {
 
 Task<api::ClientReport> ClientDirectory::report_unpermitted_on_main(std::size_t count) {
   const std::vector<RaftServerView> servers = co_await other_servers();
-  std::vector<Task<Result<ClientUsageReply>>> calls;
-  calls.reserve(servers.size());
-  for (const RaftServerView& server : servers) {
-    calls.push_back(call_node<ClientUsageReply>(&rpc_, server.address, api::RpcMethod::client_usage,
-                                                ClientUsageCall{.wants_unpermitted = true},
-                                                census_timeout));
-  }
-  auto replies = co_await run_together(&jobs_.loop(), "clients", std::move(calls));
+  auto replies = co_await api::ask_all(jobs_.loop(), "clients", servers, [&](const auto& server) {
+    return api::ask(rpc_, server.address, client_usage_rpc, {.wants_unpermitted = true});
+  });
   replies.emplace_back(co_await own_unpermitted());
   api::ClientReport report;
   std::map<std::tuple<std::string, std::vector<std::string>, std::string>, std::int64_t> sums;
@@ -132,10 +125,10 @@ Task<Result<api::ClientChange>> ClientDirectory::act(ClientAction action) {
 Task<api::ClientReport> ClientDirectory::report_on_main(const ClientOrder* order,
                                                         std::size_t count) {
   if (is_counting_) {
-    co_await counted_.wait_for(2 * census_timeout);
+    co_await counted_.wait_for(2 * client_usage_rpc.timeout);
   } else if (jobs_.clock().boot_now() > census_valid_until_) {
     is_counting_ = true;
-    census_ = co_await take_census("", census_timeout);
+    census_ = co_await take_census("", client_usage_rpc.timeout);
     is_counting_ = false;
     census_valid_until_ = jobs_.clock().boot_now() + census_reused_for;
     counted_.notify_all();
@@ -153,7 +146,7 @@ Task<api::ClientReport> ClientDirectory::report_on_main(const ClientOrder* order
 
 Task<Result<api::ClientChange>> ClientDirectory::act_on_main(ClientAction action) {
   // The census also brings the others' limits, so that this change is later than all of them.
-  Census census = co_await take_census(action.client, control_timeout);
+  Census census = co_await take_census(action.client, client_control_rpc.timeout);
   CONCLAVE_CO_TRY(check_and_apply(action, census));
   std::string disconnected;
   if (action.kind == ClientAction::Kind::disconnect) {
@@ -211,13 +204,9 @@ Task<std::vector<RaftServerView>> ClientDirectory::other_servers() {
 
 Task<ClientDirectory::Census> ClientDirectory::take_census(std::string client, Nanos timeout) {
   const std::vector<RaftServerView> servers = co_await other_servers();
-  std::vector<Task<Result<ClientUsageReply>>> calls;
-  calls.reserve(servers.size());
-  for (const RaftServerView& server : servers) {
-    calls.push_back(call_node<ClientUsageReply>(&rpc_, server.address, api::RpcMethod::client_usage,
-                                                ClientUsageCall{client}, timeout));
-  }
-  auto replies = co_await run_together(&jobs_.loop(), "clients", std::move(calls));
+  auto replies = co_await api::ask_all(jobs_.loop(), "clients", servers, [&](const auto& server) {
+    return api::ask(rpc_, server.address, client_usage_rpc, {client}, timeout);
+  });
   ClientUsageReply own = usage_reply(local_, client);
   Census census{.is_partial = own.is_partial};
   std::vector<ServerRows> rows;
@@ -237,18 +226,13 @@ Task<ClientDirectory::Census> ClientDirectory::take_census(std::string client, N
   co_return census;
 }
 
-Task<std::vector<Result<std::string>>> ClientDirectory::push(std::vector<RaftServerView> servers,
-                                                             std::string disconnected) {
+Task<std::vector<Result<void>>> ClientDirectory::push(std::vector<RaftServerView> servers,
+                                                      std::string disconnected) {
   const ClientControlCall call{.limits = local_.limits().entries(),
                                .disconnected = std::move(disconnected)};
-  const std::string body = api::encode_record(call);
-  std::vector<Task<Result<std::string>>> calls;
-  calls.reserve(servers.size());
-  for (const RaftServerView& server : servers) {
-    calls.push_back(
-        rpc_.call(server.address, api::RpcMethod::client_control, body, control_timeout));
-  }
-  co_return co_await run_together(&jobs_.loop(), "clients", std::move(calls));
+  co_return co_await api::ask_all(jobs_.loop(), "clients", servers, [&](const auto& server) {
+    return api::ask(rpc_, server.address, client_control_rpc, call);
+  });
 }
 
 /// A server that does not answer is no failure of this job: it gets the limits when it is back.
@@ -267,17 +251,9 @@ void ClientDirectory::learn(const std::vector<LimitEntry>& limits) {
   if (was_empty) spread_job_.wake(spread_period);
 }
 
-Task<Result<std::string>> ClientDirectory::answer_usage(std::string body) {
-  CONCLAVE_CO_TRY_ASSIGN(const auto call, api::decode_record<ClientUsageCall>(body));
-  if (call.wants_unpermitted) co_return api::encode_record(co_await own_unpermitted());
-  co_return api::encode_record(usage_reply(local_, call.client));
-}
-
-Task<Result<std::string>> ClientDirectory::answer_control(std::string body) {
-  CONCLAVE_CO_TRY_ASSIGN(const auto call, api::decode_record<ClientControlCall>(body));
-  learn(call.limits);
-  if (!call.disconnected.empty()) disconnect_here(call.disconnected);
-  co_return std::string();
+Task<ClientUsageReply> ClientDirectory::answer_usage(ClientUsageCall call) {
+  if (call.wants_unpermitted) co_return co_await own_unpermitted();
+  co_return usage_reply(local_, call.client);
 }
 
 }  // namespace conclave::daemon

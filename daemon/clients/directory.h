@@ -69,12 +69,11 @@ class ClientDirectory {
   /// Asks about one client, or with "" about the notable ones.
   Task<Census> take_census(std::string client, Nanos timeout);
   /// Sends the limits. `disconnected`: a client whose connections must close; "" = none.
-  Task<std::vector<Result<std::string>>> push(std::vector<RaftServerView> servers,
-                                              std::string disconnected);
+  Task<std::vector<Result<void>>> push(std::vector<RaftServerView> servers,
+                                       std::string disconnected);
   Task<JobResult> spread_limits();
   void learn(const std::vector<LimitEntry>& limits);
-  Task<Result<std::string>> answer_usage(std::string body);
-  Task<Result<std::string>> answer_control(std::string body);
+  Task<ClientUsageReply> answer_usage(ClientUsageCall call);
 
   JobRunner& jobs_;
   ClusterOperations& cluster_;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "api/model/clients.h"
+#include "api/rpc/call.h"
 #include "daemon/clients/limits.h"
 
 namespace conclave::daemon {
@@ -34,7 +35,6 @@ struct ClientUsageReply {
   }
 };
 
-/// The reply is empty.
 struct ClientControlCall {
   std::vector<LimitEntry> limits = {};
   std::string disconnected = {};  ///< The client whose connections must close; "" = none.
@@ -45,5 +45,10 @@ struct ClientControlCall {
                            api::field(2, "Disconnected", &C::disconnected)};
   }
 };
+
+inline constexpr api::RpcCall<ClientUsageCall, ClientUsageReply> client_usage_rpc{
+    api::RpcMethod::client_usage, api::RpcCaller::server, std::chrono::seconds(1)};
+inline constexpr api::RpcCall<ClientControlCall, void> client_control_rpc{
+    api::RpcMethod::client_control, api::RpcCaller::server, std::chrono::seconds(2)};
 
 }  // namespace conclave::daemon

@@ -21,9 +21,9 @@ Result<RenewAnswers> read_answers(const Result<std::string>& reply, std::size_t 
 
 }  // namespace
 
-LeaderRenewals::LeaderRenewals(Loop& main, Metrics& metrics, api::Rpc* rpc, api::RpcMethod method)
+LeaderRenewals::LeaderRenewals(Loop& main, Metrics& metrics, api::Rpc* rpc, const RenewRpc& row)
     : main_(main),
-      method_(method),
+      row_(row),
       rpc_(rpc),
       calls_(metrics.counter("conclave.leases.renew_calls",
                              "RPCs that forwarded session renewals to the leader")),
@@ -76,8 +76,7 @@ Task<Result<RenewAnswers>> LeaderRenewals::call(std::string address, RenewCall c
                                                 Nanos timeout) {
   calls_.add();
   sessions_.add(call.sessions.size());
-  const auto reply =
-      co_await rpc_->call(std::move(address), method_, api::encode_record(call), timeout);
+  const auto reply = co_await api::ask_undecoded(*rpc_, std::move(address), row_, call, timeout);
   co_return read_answers(reply, call.sessions.size());
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "api/model/field.h"
+#include "api/rpc/call.h"
 #include "api/rpc/rpc.h"
 #include "base/core/result.h"
 #include "base/run/condition.h"
@@ -66,9 +67,17 @@ struct RenewAnswers {
   }
 };
 
+using RenewRpc = api::RpcCall<RenewCall, RenewAnswers>;
+inline constexpr RenewRpc renew_session_rpc{api::RpcMethod::renew_session, api::RpcCaller::server,
+                                            api::computed_timeout};
+inline constexpr RenewRpc renew_etcd_lease_rpc{api::RpcMethod::renew_etcd_lease,
+                                               api::RpcCaller::server, api::computed_timeout};
+inline constexpr RenewRpc renew_zookeeper_session_rpc{
+    api::RpcMethod::renew_zookeeper_session, api::RpcCaller::server, api::computed_timeout};
+
 class LeaderRenewals {
  public:
-  LeaderRenewals(Loop& main, Metrics& metrics, api::Rpc* rpc, api::RpcMethod method);
+  LeaderRenewals(Loop& main, Metrics& metrics, api::Rpc* rpc, const RenewRpc& row);
 
   /// As the leader at `address` answers. Its errors, those of Rpc::call(), and too_many when too
   /// many wait already.
@@ -89,7 +98,7 @@ class LeaderRenewals {
   Task<void> send(std::shared_ptr<Batch> batch, Nanos timeout);
 
   Loop& main_;
-  const api::RpcMethod method_;
+  const RenewRpc row_;
   api::Rpc* const rpc_;
   Counter& calls_;
   Counter& sessions_;

@@ -3,7 +3,6 @@
 #include <chrono>
 #include <utility>
 
-#include "api/model/record.h"
 #include "base/core/assert.h"
 #include "base/core/thresholds.h"
 #include "base/run/log.h"
@@ -28,7 +27,7 @@ LeaderTimers::LeaderTimers(const ReplicaJobParts& parts, const TimerKind& kind)
       stalls_(StallMeter::of(parts.jobs.loop())),
       kind_(kind),
       timers_(kind.factor),
-      leader_(parts.jobs.loop(), parts.jobs.metrics(), parts.rpc, kind.method),
+      leader_(parts.jobs.loop(), parts.jobs.metrics(), parts.rpc, kind.rpc),
       job_(parts.jobs.add({.name = kind.job_name,
                            .scope = JobScope::term,
                            .begin = [this] { load(parts_.reader.open().rows()); },
@@ -38,8 +37,8 @@ LeaderTimers::LeaderTimers(const ReplicaJobParts& parts, const TimerKind& kind)
     if (job_.status().is_active && !changes->is_restore()) follow(*changes);
   });
   if (parts.handlers == nullptr) return;
-  parts.handlers->add(kind.method, [this](const api::RpcPeer&, std::string body) {
-    return answer_call(std::move(body));
+  api::serve(*parts.handlers, kind.rpc, [this](const api::RpcPeer&, Result<RenewCall> call) {
+    return answer_call(std::move(call));
   });
 }
 
@@ -153,8 +152,7 @@ Task<Result<RenewAnswer>> LeaderTimers::answer_when_known(std::string id, bool o
 }
 
 /// What other servers pass on; never passed on from here.
-Task<Result<std::string>> LeaderTimers::answer_call(std::string body) {
-  const auto call = api::decode_record<RenewCall>(body);
+Task<Result<RenewAnswers>> LeaderTimers::answer_call(Result<RenewCall> call) {
   if (!call || call->sessions.empty() || (call->hold && call->sessions.size() != 1)) {
     co_return fail(ErrorCode::bad_request, "the request contains no sessions");
   }
@@ -162,12 +160,12 @@ Task<Result<std::string>> LeaderTimers::answer_call(std::string body) {
   if (call->hold) {
     CONCLAVE_CO_TRY_ASSIGN(const auto answer, co_await answer_when_known(call->sessions[0], false));
     answers.answers.push_back(answer);
-    co_return api::encode_record(answers);
+    co_return answers;
   }
   CONCLAVE_CO_TRY(co_await hold_lease(&parts_, &job_));
   for (const std::string& id : call->sessions)
     answers.answers.push_back(answer_now(id, call->only_asks));
-  co_return api::encode_record(answers);
+  co_return answers;
 }
 
 }  // namespace conclave::daemon

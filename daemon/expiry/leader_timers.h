@@ -34,7 +34,7 @@ struct TimerKind {
   const char* noun;                               ///< Names an object in the log.
   std::int64_t factor = 1;                        ///< See SessionTimers.
   Nanos period = std::chrono::milliseconds(200);  ///< How often the leader looks at the clock.
-  api::RpcMethod method;
+  RenewRpc rpc;
   Counter& expired;
   Gauge* timed = nullptr;  ///< Shows how many objects have a deadline.
 };
@@ -76,7 +76,7 @@ class LeaderTimers : public SessionRenewals {
                                     Nanos timeout);
   Task<Result<RenewAnswer>> answer_when_known(std::string id, bool only_asks);
   RenewAnswer answer_now(const std::string& id, bool only_asks);
-  Task<Result<std::string>> answer_call(std::string body);
+  Task<Result<RenewAnswers>> answer_call(Result<RenewCall> call);
 
   const ReplicaJobParts parts_;
   const Clock& clock_;

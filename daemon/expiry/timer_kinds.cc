@@ -37,7 +37,7 @@ SessionExpiry::SessionExpiry(const ReplicaJobParts& parts)
           {.job_name = "session_expiry",
            .noun = "Session",
            .factor = 2,
-           .method = api::RpcMethod::renew_session,
+           .rpc = renew_session_rpc,
            .expired = parts.jobs.metrics().counter("consul.session_ttl.invalidate",
                                                    "Sessions that were not renewed in time"),
            .timed = &parts.jobs.metrics().gauge(
@@ -59,7 +59,7 @@ Command SessionExpiry::expiry_of(const ReadRows& /*rows*/, const std::string& id
 LeaseExpiry::LeaseExpiry(const ReplicaJobParts& parts)
     : LeaderTimers(parts, {.job_name = "etcd_lease_expiry",
                            .noun = "Lease",
-                           .method = api::RpcMethod::renew_etcd_lease,
+                           .rpc = renew_etcd_lease_rpc,
                            .expired = parts.jobs.metrics().counter(
                                "conclave.etcd.leases_expired",
                                "Leases of the etcd keyspace that were not renewed in time")}) {}
@@ -99,7 +99,7 @@ ZookeeperExpiry::ZookeeperExpiry(const ReplicaJobParts& parts)
     : LeaderTimers(parts, {.job_name = "zookeeper_session_expiry",
                            .noun = "ZooKeeper session",
                            .period = std::chrono::milliseconds(50),
-                           .method = api::RpcMethod::renew_zookeeper_session,
+                           .rpc = renew_zookeeper_session_rpc,
                            .expired = parts.jobs.metrics().counter(
                                "conclave.zookeeper.sessions_expired",
                                "ZooKeeper sessions that were not renewed in time")}) {}

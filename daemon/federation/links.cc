@@ -21,8 +21,6 @@ namespace {
 constexpr Nanos ping_period = std::chrono::seconds(1);
 /// News causes load, and load changes round-trip times, so these alone are not announced at once.
 constexpr Nanos rtt_news_period = std::chrono::seconds(15);
-/// The other side has its own deadlines, and pings find out if it is gone.
-constexpr Nanos link_call_max = std::chrono::hours(48);
 constexpr std::size_t trial_bytes_max = 256 << 20;
 const api::RpcOptions link_limits{.calls_max = 16'384, .queued_bytes_max = 64 << 20};
 
@@ -65,8 +63,8 @@ Task<Result<api::RpcReply>> call_on(std::shared_ptr<Link> link, std::string body
   }
   const auto place =
       may_move ? link->movable.insert(link->movable.end(), call) : link->movable.end();
-  auto reply = co_await link->calls->call(api::RpcMethod::link_request, std::move(body),
-                                          link_call_max, call);
+  auto reply = co_await link->calls->call(link_request_rpc.method, std::move(body),
+                                          link_request_rpc.timeout, call);
   if (may_move) link->movable.erase(place);
   if (cancel != nullptr) cancel->set(nullptr);
   co_return reply;
@@ -89,14 +87,12 @@ std::shared_ptr<Link> Links::add(const HandshakeResult& handshake, bool is_trial
   const auto link = std::make_shared<Link>(parts_.main, handshake);
   const std::weak_ptr weak = link;
   api::RpcHandlerTable handlers;
-  handlers[api::RpcMethod::link_ping] = [this, weak](const api::RpcPeer&, std::string body,
-                                                     const auto&) {
+  handlers.add(link_ping_rpc, [this, weak](const api::RpcPeer&, std::string body, const auto&) {
     return on_ping(weak.lock(), std::move(body));
-  };
-  handlers[api::RpcMethod::link_request] = [this, weak](const api::RpcPeer&, std::string body,
-                                                        auto end) {
+  });
+  handlers.add(link_request_rpc, [this, weak](const api::RpcPeer&, std::string body, auto end) {
     return on_request(weak.lock(), std::move(body), std::move(end));
-  };
+  });
   const LinkHello& peer = link->peer;
   const api::RpcIdentity identity{.node_id = peer.server_id,
                                   .name = peer.server_name + "." + peer.datacenter,
@@ -137,8 +133,8 @@ Task<void> Links::ping_until_closed(std::shared_ptr<Link> link) {
     if (std::exchange(told_directory, directory_number_) != directory_number_) body = full_news_;
     if (link->is_trial) body.clear();
     const Nanos began = parts_.clock.boot_now();
-    const auto reply = co_await link->calls->call(api::RpcMethod::link_ping, std::move(body),
-                                                  link_silence_max, nullptr);
+    const auto reply = co_await link->calls->call(link_ping_rpc.method, std::move(body),
+                                                  link_ping_rpc.timeout, nullptr);
     const Nanos took = parts_.clock.boot_now() - began;
     if (!reply) {
       // A peer that is stopping still answers the requests that it has.
@@ -276,10 +272,10 @@ Task<Result<std::string>> Links::read_on(std::shared_ptr<Link> link, api::Reques
   request.set_header(api::takes_body_header, "1");
   CONCLAVE_CO_TRY_ASSIGN(auto reply,
                          co_await link->calls->call(
-                             api::RpcMethod::link_request,
+                             link_request_rpc.method,
                              envelope(link->peer.datacenter, parts_.options.datacenter,
                                       api::encode_forwarded(request, parts_.options.server.name)),
-                             link_call_max, nullptr));
+                             link_request_rpc.timeout, nullptr));
   co_return co_await body_of(api::decode_answer(std::move(reply)), trial_bytes_max);
 }
 
@@ -320,7 +316,7 @@ Task<Result<api::RpcReply>> Links::relay(std::string datacenter, std::string bod
   while (const auto link = next_link(paths_to(datacenter), tried)) {
     if (link->peer.datacenter != datacenter || cancel->is_cancelled()) break;
     auto reply =
-        co_await link->calls->call(api::RpcMethod::link_request, body, link_call_max, cancel);
+        co_await link->calls->call(link_request_rpc.method, body, link_request_rpc.timeout, cancel);
     if (reply || !is_unsent(reply.error())) co_return reply;
   }
   co_return fail(ErrorCode::io, unreachable_error().message);

@@ -19,6 +19,15 @@
 
 namespace conclave::daemon {
 
+/// Only links answer these two calls, and their handshake has authenticated the peer. The body of a
+/// ping is the caller's news, or empty.
+inline constexpr api::RpcRow link_ping_rpc{api::RpcMethod::link_ping, api::RpcCaller::any_node,
+                                           link_silence_max};
+/// The body is an HTTP request in an envelope, which relays pass on undecoded. The timeout is long
+/// because the other side has its own deadlines, and pings find out if it is gone.
+inline constexpr api::RpcRow link_request_rpc{api::RpcMethod::link_request,
+                                              api::RpcCaller::any_node, std::chrono::hours(48)};
+
 /// Added to a request whose link may copy the global ACL objects. No client can send it.
 inline constexpr std::string_view replica_header = "x-conclave-replica";
 

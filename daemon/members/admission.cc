@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/model/record.h"
 #include "base/core/host_port.h"
 #include "base/core/text.h"
 #include "base/run/log.h"
@@ -13,7 +12,6 @@
 #include "daemon/members/leader_duties.h"
 #include "daemon/members/quorum/dead_servers.h"
 #include "daemon/members/quorum/quorum_guard.h"
-#include "daemon/members/quorum/supported_level.h"
 #include "daemon/replica/call_leader.h"
 #include "daemon/tables/agentless/check_definitions.h"
 #include "daemon/tables/members.h"
@@ -38,8 +36,7 @@ raft::Server server_of(const NodeInfo& card) {
 Task<Result<void>> check_release(MembershipParts* parts, NodeInfo card) {
   const std::uint64_t level = read_meta(parts->reader.open().rows()).feature_level;
   if (level < log_identity_level) co_return Result<void>();
-  const auto reply =
-      co_await parts->rpc.call(card.rpc_address, ask_supported_level, "", who_timeout);
+  const auto reply = co_await api::ask(parts->rpc, card.rpc_address, ask_supported_level_rpc, {});
   const bool is_older =
       reply ? parse_u64(*reply) < level : reply.error().code == ErrorCode::not_found;
   if (!is_older) co_return Result<void>();
@@ -148,11 +145,8 @@ Task<std::optional<NodeInfo>> LeaderDuties::who_answers_at(std::string address) 
   for (const raft::Server& server : parts_.raft.configuration().servers) {
     if (own.servers.size() < Introduction::servers_max) own.servers.push_back(server.address);
   }
-  const std::string request = api::encode_record(own);
-  const auto reply =
-      co_await parts_.rpc.call(std::move(address), api::RpcMethod::introduce, request, who_timeout);
-  const auto said = reply ? api::decode_record<Introduction>(*reply)
-                          : Result<Introduction>(std::unexpected(reply.error()));
+  const auto said =
+      co_await api::ask(parts_.rpc, std::move(address), introduce_rpc, own, who_timeout);
   if (!said) co_return std::nullopt;
   co_return said->card;
 }
@@ -207,8 +201,8 @@ Task<void> LeaderDuties::tell_namesake(NodeInfo newcomer) {
   std::string address = rpc_address_of(*member);
   if (address.empty()) co_return;
   newcomer.server = false;  // Not one to be asked for anything.
-  const std::string news = api::encode_record(Introduction{.card = std::move(newcomer)});
-  co_await parts_.rpc.call(std::move(address), api::RpcMethod::introduce, news, who_timeout);
+  const Introduction news{.card = std::move(newcomer)};
+  co_await api::ask(parts_.rpc, std::move(address), introduce_rpc, news, who_timeout);
 }
 
 /// "" when it listens on no port.

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/model/record.h"
 #include "api/rpc/lasting_calls.h"
 #include "base/core/epoch.h"
 #include "base/core/host_port.h"
@@ -15,19 +14,20 @@
 #include "base/run/run_together.h"
 #include "base/run/sleep.h"
 #include "daemon/members/join_rules.h"
-#include "daemon/replica/call_leader.h"
 
 namespace conclave::daemon {
 namespace {
 
-constexpr Nanos introduce_timeout = std::chrono::seconds(3);
-constexpr Nanos renew_timeout = std::chrono::seconds(3);
-constexpr Nanos leader_timeout = std::chrono::seconds(15);
-constexpr Nanos list_timeout = std::chrono::seconds(10);
 constexpr Nanos look_period = std::chrono::milliseconds(250);
 /// The first address of a batch is greeted this much earlier than the others. So an agent whose
 /// list spans two clusters joins that of the first address.
 constexpr Nanos head_start = std::chrono::milliseconds(250);
+
+/// The server relays these calls, so their replies name no other leader.
+Task<Result<void>> outcome_of(Task<Result<LeaderReply>> call) {
+  CONCLAVE_CO_TRY(co_await std::move(call));
+  co_return Result<void>();
+}
 
 }  // namespace
 
@@ -38,8 +38,8 @@ AgentMembership::AgentMembership(JobRunner& jobs, api::Rpc& rpc, api::RpcHandler
       rpc_(rpc),
       options_(std::move(options)),
       callbacks_(std::move(callbacks)) {
-  handlers.add(api::RpcMethod::introduce,
-               [this](api::RpcPeer, std::string body) { return on_introduce(std::move(body)); });
+  api::serve(handlers, introduce_rpc,
+             [this](const api::RpcPeer&, const Introduction& said) { return on_introduce(said); });
 }
 
 void AgentMembership::remember(std::uint64_t epoch, std::vector<std::string> servers) {
@@ -243,8 +243,7 @@ Task<Result<Introduction>> AgentMembership::greet(std::string address) {
   // The connection to a server that was turned down stays open, so no further hello leads to met().
   // That server answers only an agent that names no other history.
   if (knows_other_history_ || is_adrift()) own.card.cluster_id = {};
-  auto said = co_await call_node<Introduction>(&rpc_, address, api::RpcMethod::introduce,
-                                               std::move(own), introduce_timeout);
+  auto said = co_await api::ask(rpc_, address, introduce_rpc, own);
   if (!said) {
     if (knows_other_history_ || epoch_.value_or(0) > 0)
       jobs_.loop().spawn("greeting", check_lost_server(address));
@@ -256,41 +255,28 @@ Task<Result<Introduction>> AgentMembership::greet(std::string address) {
 }
 
 /// Others join by this node, and a server may make itself known to it.
-Task<Result<std::string>> AgentMembership::on_introduce(std::string body) {
-  auto said = api::decode_record<Introduction>(body);
-  if (!said) co_return std::unexpected(said.error());
-  CONCLAVE_CO_TRY(choose_history(*said, false));
+Result<Introduction> AgentMembership::on_introduce(const Introduction& said) {
+  CONCLAVE_TRY(choose_history(said, false));
   // The answer names the servers that were known before, so servers meet through an agent.
   Introduction own = own_introduction();
-  if (auto noted = note(*said); !noted) co_return std::unexpected(noted.error());
+  CONCLAVE_TRY(note(said));
   // A server that was told to join an agent has done so when the agent talks to its cluster.
-  own.lists_you_alive = said->card.server && callbacks_.connected();
-  co_return api::encode_record(own);
+  own.lists_you_alive = said.card.server && callbacks_.connected();
+  return own;
 }
 
 Task<Result<LeaseReply>> AgentMembership::renew(std::string address) {
   const LeaseRenewal renewal{.id = options_.card.node.id, .name = options_.card.node.node};
-  return call_node<LeaseReply>(&rpc_, std::move(address), api::renew_node, renewal, renew_timeout);
-}
-
-Task<Result<void>> AgentMembership::ask_leader(std::string address, api::RpcMethod method,
-                                               std::string body) {
-  auto answer = co_await rpc_.call(std::move(address), method, std::move(body), leader_timeout);
-  if (!answer) co_return std::unexpected(answer.error());
-  const auto reply = api::decode_record<LeaderReply>(*answer);
-  if (!reply) co_return std::unexpected(reply.error());
-  co_return Result<void>();
+  return api::ask(rpc_, std::move(address), renew_node_rpc, renewal);
 }
 
 Task<Result<void>> AgentMembership::present(std::string address) {
   const JoinRequest request{.card = options_.card, .wants_in = true, .relay = true};
-  return ask_leader(std::move(address), api::RpcMethod::join, api::encode_record(request));
+  return outcome_of(api::ask(rpc_, std::move(address), join_rpc, request));
 }
 
 Task<Result<std::vector<api::Member>>> AgentMembership::list(std::string address) {
-  auto reply = co_await rpc_.call(std::move(address), api::list_members, {}, list_timeout);
-  if (!reply) co_return std::unexpected(reply.error());
-  auto list = api::decode_record<MemberList>(*reply);
+  auto list = co_await api::ask(rpc_, std::move(address), list_members_rpc, {});
   if (!list) co_return std::unexpected(list.error());
   co_return std::move(list->members);
 }
@@ -298,7 +284,7 @@ Task<Result<std::vector<api::Member>>> AgentMembership::list(std::string address
 Task<Result<void>> AgentMembership::leave(std::string address) {
   const LeaveRequest request{
       .name = options_.card.node.node, .id = options_.card.node.id, .relay = true};
-  return ask_leader(std::move(address), api::RpcMethod::leave, api::encode_record(request));
+  return outcome_of(api::ask(rpc_, std::move(address), leave_rpc, request));
 }
 
 Task<Result<void>> AgentMembership::force_leave(std::string address, std::string name, bool prune,
@@ -309,7 +295,7 @@ Task<Result<void>> AgentMembership::force_leave(std::string address, std::string
                              .prune = prune,
                              .relay = true,
                              .token = std::move(token)};
-  return ask_leader(std::move(address), api::RpcMethod::leave, api::encode_record(request));
+  return outcome_of(api::ask(rpc_, std::move(address), leave_rpc, request));
 }
 
 Task<Result<void>> AgentMembership::join(std::string address) {

@@ -96,7 +96,7 @@ class AgentMembership {
   Task<Round> greet_until_server(std::vector<std::string> addresses);
   Task<Result<Introduction>> greet_after(Nanos delay, std::string address);
   Task<JobResult> run_list(JoinList* list, bool once);
-  Task<Result<std::string>> on_introduce(std::string body);
+  Result<Introduction> on_introduce(const Introduction& said);
   void follow(const UuidBytes& cluster_id, std::uint64_t epoch);
   bool is_earlier(std::uint64_t epoch) const;
   Result<void> choose_history(const Introduction& said, bool is_in_use);
@@ -104,7 +104,6 @@ class AgentMembership {
   Task<void> check_own_server();
   Introduction own_introduction() const;
   Result<void> note(const Introduction& said);
-  Task<Result<void>> ask_leader(std::string address, api::RpcMethod method, std::string body);
 
   JobRunner& jobs_;
   const Clock& clock_;

@@ -19,7 +19,6 @@ namespace {
 
 constexpr Nanos pass_check_period = std::chrono::milliseconds(250);
 constexpr Nanos pass_period = std::chrono::seconds(1);
-constexpr Nanos pass_timeout = std::chrono::seconds(2);
 /// How long agents stay with a server that does not reach the leader. Elections are shorter.
 constexpr Nanos cut_off_after = std::chrono::seconds(4);
 /// Counting the members takes a walk over their table.
@@ -35,31 +34,28 @@ LeasePassing::LeasePassing(MembershipParts& parts, NodeLeases& leases)
                   .run = [this](JobRun) { return pass(); }});
 }
 
-Task<Result<std::string>> LeasePassing::on_renew(api::RpcPeer peer, std::string body) {
-  auto renewal = api::decode_record<LeaseRenewal>(body);
-  if (!renewal) co_return std::unexpected(renewal.error());
-  const auto allowed = check_speaker(peer, renewal->id, renewal->name);
-  if (!allowed) co_return std::unexpected(allowed.error());
+Result<LeaseReply> LeasePassing::on_renew(const api::RpcPeer& peer, const LeaseRenewal& renewal) {
+  const auto allowed = check_speaker(peer, renewal.id, renewal.name);
+  if (!allowed) return std::unexpected(allowed.error());
   const Nanos now = parts_.clock.boot_now();
   if (parts_.raft.is_leader()) {
-    leases_.renew(renewal->id, parts_.lease_time());
+    leases_.renew(renewal.id, parts_.lease_time());
   } else {
     if (waiting_.size() >= waiting_max) {
-      co_return fail(ErrorCode::too_many,
-                     "too many agents are waiting to be reported to the leader");
+      return fail(ErrorCode::too_many, "too many agents are waiting to be reported to the leader");
     }
-    waiting_.insert(renewal->id);
+    waiting_.insert(renewal.id);
   }
   const ReadSnapshot snapshot = parts_.reader.open();
-  const auto member = find_member(snapshot.rows(), renewal->name);
+  const auto member = find_member(snapshot.rows(), renewal.name);
   LeaseReply reply;
   using Status = api::MemberStatus;
   const auto status = member ? static_cast<Status>(member->status) : Status::none;
-  reply.listed = member && member->id == renewal->id && status != Status::left;
+  reply.listed = member && member->id == renewal.id && status != Status::left;
   // Agents leave a server that is absent or stalled, as they leave one without a leader.
   reply.passed_on = !is_cut_off(now) && serves_stale_reads(readiness_facts(parts_.replica));
   reply.members = member_count(snapshot.rows(), now);
-  reply.security = parts_.security->version_for(renewal->id);
+  reply.security = parts_.security->version_for(renewal.id);
   // One that comes back is not kept waiting.
   if (status != Status::alive) next_pass_ = Nanos{};
   // The pace came with the same release as reasons. An agent that has yet to join retries that with
@@ -70,7 +66,7 @@ Task<Result<std::string>> LeasePassing::on_renew(api::RpcPeer peer, std::string 
     reply.configured_at = parts_.raft.configuration_index().value;
   }
   if (reply.lease > Nanos{}) reply.renew_in = next_renewal_in(reply.lease, now, rng_.next());
-  co_return api::encode_record(reply);
+  return reply;
 }
 
 std::uint64_t LeasePassing::member_count(const ReadRows& rows, Nanos now) {
@@ -93,13 +89,11 @@ void LeasePassing::take_grant(std::string_view reply, Nanos asked_at) {
   leases_.promise(granted_, parts_.lease_time());
 }
 
-Task<Result<std::string>> LeasePassing::on_pass(std::string body) {
-  auto pass = api::decode_record<LeasePass>(body);
-  if (!pass) co_return std::unexpected(pass.error());
-  if (!parts_.raft.is_leader()) co_return fail_without_leader();
+Result<LeaseGrant> LeasePassing::on_pass(const LeasePass& pass) {
+  if (!parts_.raft.is_leader()) return fail_without_leader();
   const Nanos now = parts_.lease_time();
-  for (const std::string& id : pass->ids) leases_.renew(id, now);
-  co_return api::encode_record(LeaseGrant{leases_.grant(now)});
+  for (const std::string& id : pass.ids) leases_.renew(id, now);
+  return LeaseGrant{leases_.grant(now)};
 }
 
 bool LeasePassing::is_cut_off(Nanos now) const {
@@ -123,8 +117,7 @@ Task<JobResult> LeasePassing::pass() {
   const std::string leader = parts_.replica.leader().leader_address;
   Result<std::string> done = fail_without_leader();
   if (!leader.empty()) {
-    done =
-        co_await parts_.rpc.call(leader, api::pass_leases, api::encode_record(batch), pass_timeout);
+    done = co_await api::ask_undecoded(parts_.rpc, leader, pass_leases_rpc, batch);
   }
   if (done) {
     failing_since_ = Nanos{};

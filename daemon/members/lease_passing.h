@@ -19,9 +19,9 @@ class LeasePassing {
   LeasePassing(MembershipParts& parts, NodeLeases& leases);
 
   /// An agent's renewal.
-  Task<Result<std::string>> on_renew(api::RpcPeer peer, std::string body);
+  Result<LeaseReply> on_renew(const api::RpcPeer& peer, const LeaseRenewal& renewal);
   /// Another server's agents, if this one leads.
-  Task<Result<std::string>> on_pass(std::string body);
+  Result<LeaseGrant> on_pass(const LeasePass& pass);
 
   /// Agents that wait to be passed on; a renewal beyond is ErrorCode::too_many.
   static constexpr std::size_t waiting_max = 65'536;

@@ -9,7 +9,6 @@
 #include "base/run/log.h"
 #include "base/run/run_on.h"
 #include "daemon/members/join_rules.h"
-#include "daemon/members/quorum/supported_level.h"
 #include "daemon/members/reconcile.h"
 #include "daemon/replica/call_leader.h"
 #include "daemon/tables/members.h"
@@ -51,32 +50,31 @@ Membership::Membership(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers& handler
                }),
       duties_(parts_),
       passing_(parts_, duties_.leases()) {
-  using api::RpcMethod;
-  handlers.add(RpcMethod::introduce, [this](const api::RpcPeer& peer, std::string body) {
+  handlers.add(introduce_rpc, [this](const api::RpcPeer& peer, std::string body) {
     return discovery_.on_introduce(std::move(body), peer.may_serve);
   });
-  handlers.add(RpcMethod::bootstrap, [this](api::RpcPeer, std::string body) {
+  handlers.add(bootstrap_rpc, [this](api::RpcPeer, std::string body) {
     return discovery_.on_bootstrap(std::move(body));
   });
-  handlers.add(RpcMethod::join, [this](api::RpcPeer peer, std::string body) {
+  handlers.add(join_rpc, [this](api::RpcPeer peer, std::string body) {
     return on_join(std::move(peer), std::move(body));
   });
-  handlers.add(RpcMethod::leave, [this](api::RpcPeer peer, std::string body) {
+  handlers.add(leave_rpc, [this](api::RpcPeer peer, std::string body) {
     return on_leave(std::move(peer), std::move(body));
   });
-  handlers.add(RpcMethod::remove_server, [this](const api::RpcPeer&, std::string id) {
-    return on_remove_server(std::move(id));
+  api::serve(handlers, remove_server_rpc, [this](const api::RpcPeer&, std::string id) {
+    return duties_.remove_peer(std::move(id), "");
   });
-  handlers.add(api::renew_node, [this](api::RpcPeer peer, std::string body) {
-    return passing_.on_renew(std::move(peer), std::move(body));
-  });
-  handlers.add(api::pass_leases, [this](api::RpcPeer, std::string body) {
-    return passing_.on_pass(std::move(body));
-  });
-  handlers.add(api::list_members, [this](api::RpcPeer, const std::string&) { return on_list(); });
-  handlers.add(ask_supported_level, [](const api::RpcPeer&, const std::string&) {
-    return
-        []() -> Task<Result<std::string>> { co_return std::to_string(supported_feature_level); }();
+  api::serve(handlers, renew_node_rpc,
+             [this](const api::RpcPeer& peer, const LeaseRenewal& renewal) {
+               return passing_.on_renew(peer, renewal);
+             });
+  api::serve(handlers, pass_leases_rpc,
+             [this](const api::RpcPeer&, const LeasePass& pass) { return passing_.on_pass(pass); });
+  api::serve(handlers, list_members_rpc,
+             [this](const api::RpcPeer&, api::NoRequest) { return MemberList{members()}; });
+  api::serve(handlers, ask_supported_level_rpc, [](const api::RpcPeer&, api::NoRequest) {
+    return std::to_string(supported_feature_level);
   });
   jobs.add({.name = "discovery", .period = tick_period, .run = [this] {
               tell_leader();
@@ -213,10 +211,6 @@ std::vector<api::Member> Membership::members() {
   return members;
 }
 
-Task<Result<std::string>> Membership::on_list() {
-  co_return api::encode_record(MemberList{members()});
-}
-
 bool Membership::is_only_voter() const {
   const raft::Configuration configuration = parts_.raft.configuration();
   std::size_t others = 0;
@@ -265,9 +259,9 @@ Task<Result<void>> Membership::at_leader(LeaveRequest request, CancelToken cance
 /// Follows redirects, because a server that has been removed does not learn of a new leader.
 Task<Result<void>> Membership::send_leave(std::string address, LeaveRequest request) {
   for (int hop = 0; hop < leave_hops_max; ++hop) {
-    CONCLAVE_CO_TRY_ASSIGN(const auto reply, co_await call_node<LeaderReply>(
-                                                 &parts_.rpc, address, api::RpcMethod::leave,
-                                                 request, 2 * membership_call_timeout));
+    CONCLAVE_CO_TRY_ASSIGN(
+        const auto reply,
+        co_await api::ask(parts_.rpc, address, leave_rpc, request, 2 * membership_call_timeout));
     if (reply.leader_address.empty()) co_return Result<void>();
     address = reply.leader_address;
   }

@@ -91,12 +91,10 @@ class Membership final : public ClusterOperations {
   template <class T>
   Task<T> on_main(Task<T> task);
   Task<Result<std::string>> on_join(api::RpcPeer peer, std::string body);
-  Task<Result<std::string>> on_remove_server(std::string id);
   Task<Result<void>> remove_at_leader(std::string id, CancelToken cancellation);
   Task<Result<std::string>> on_leave(api::RpcPeer peer, std::string body);
   Result<void> check_leave(const api::RpcPeer& peer, const LeaveRequest& request);
   Task<Result<void>> let_go(LeaveRequest request);
-  Task<Result<std::string>> on_list();
   Task<Result<std::string>> pass_on(api::RpcMethod method, std::string leader, std::string body);
   Task<Result<void>> leave_on_main();
   Task<Result<void>> leave_as_leader(LeaveRequest request);

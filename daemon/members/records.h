@@ -12,6 +12,7 @@
 #include "api/model/catalog.h"
 #include "api/model/field.h"
 #include "api/model/member.h"
+#include "api/rpc/call.h"
 #include "base/core/duration.h"
 #include "base/core/uuid.h"
 #include "daemon/members/history/uptime.h"
@@ -249,5 +250,35 @@ api::Bytes id_bytes(const UuidBytes& id);
 UuidBytes id_from(const api::Bytes& bytes);
 /// As people read it: "" for none.
 std::string id_text(const api::Bytes& bytes);
+
+/// Two nodes tell each other who they are and which servers they know.
+inline constexpr api::RpcCall<Introduction, Introduction> introduce_rpc{
+    api::RpcMethod::introduce, api::RpcCaller::any_node, std::chrono::seconds(3)};
+/// A server relays the body of a join or a leave to the leader undecoded, so that the fields of a
+/// newer release arrive.
+inline constexpr api::RpcCall<JoinRequest, LeaderReply> join_rpc{
+    api::RpcMethod::join, api::RpcCaller::any_node, std::chrono::seconds(15)};
+inline constexpr api::RpcCall<LeaveRequest, LeaderReply> leave_rpc{
+    api::RpcMethod::leave, api::RpcCaller::any_node, std::chrono::seconds(15)};
+/// A server proposes or commits the first configuration.
+inline constexpr api::RpcCall<BootstrapRequest, void> bootstrap_rpc{
+    api::RpcMethod::bootstrap, api::RpcCaller::server, std::chrono::seconds(15)};
+/// An agent tells its server that it is alive.
+inline constexpr api::RpcCall<LeaseRenewal, LeaseReply> renew_node_rpc{
+    api::RpcMethod::renew_node, api::RpcCaller::any_node, std::chrono::seconds(3)};
+/// A server tells the leader which agents are alive.
+inline constexpr api::RpcCall<LeasePass, LeaseGrant> pass_leases_rpc{
+    api::RpcMethod::pass_leases, api::RpcCaller::server, std::chrono::seconds(2)};
+inline constexpr api::RpcCall<api::NoRequest, MemberList> list_members_rpc{
+    api::RpcMethod::list_members, api::RpcCaller::any_node, std::chrono::seconds(10)};
+/// A follower passes an operator's request on to the leader. The request is the server's node id.
+/// The timeout is longer than the leader's own wait for a quorum.
+inline constexpr api::RpcCall<std::string, void> remove_server_rpc{
+    api::RpcMethod::remove_server, api::RpcCaller::server, std::chrono::seconds(35)};
+/// The leader asks a server for its feature level before adding it. From level 10 on, an older
+/// server cannot read the leader's messages, so no log entry would tell it to upgrade. The reply is
+/// supported_feature_level, in decimal.
+inline constexpr api::RpcCall<api::NoRequest, std::string> ask_supported_level_rpc{
+    api::RpcMethod::ask_supported_level, api::RpcCaller::any_node, std::chrono::seconds(1)};
 
 }  // namespace conclave::daemon

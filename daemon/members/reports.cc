@@ -52,19 +52,12 @@ Task<Result<AutopilotReport>> Membership::autopilot_report() {
   return run_on(parts_.main, report_on_main());
 }
 
-Task<Result<std::string>> Membership::on_remove_server(std::string id) {
-  CONCLAVE_CO_TRY(co_await duties_.remove_peer(std::move(id), ""));
-  co_return "";
-}
-
 Task<Result<void>> Membership::remove_at_leader(std::string id, CancelToken cancellation) {
-  // This is longer than the leader's own wait for a quorum.
-  static constexpr Nanos timeout = std::chrono::seconds(35);
   const auto done = co_await call_leader(
       parts_.jobs, parts_.replica, {.cancellation = std::move(cancellation)},
-      [&] { return on_remove_server(id); },
+      [&] { return duties_.remove_peer(id, ""); },
       [&](std::string leader, Nanos) {
-        return parts_.rpc.call(std::move(leader), api::RpcMethod::remove_server, id, timeout);
+        return api::ask(parts_.rpc, std::move(leader), remove_server_rpc, id);
       });
   if (done) co_return Result<void>();
   if (done.error().code != ErrorCode::not_found) co_return std::unexpected(done.error());

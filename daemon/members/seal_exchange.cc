@@ -8,10 +8,10 @@
 namespace conclave::daemon {
 namespace {
 
-std::string encode_exchange(const Seal& seal) {
+SealExchange own_exchange(const Seal& seal) {
   SealExchange exchange{.feature_level = supported_feature_level};
   for (std::string& key : seal.keys()) exchange.keys.push_back({std::move(key)});
-  return api::encode_record(exchange);
+  return exchange;
 }
 
 std::vector<std::string> keys_of(const SealExchange& exchange) {
@@ -25,9 +25,9 @@ std::vector<std::string> keys_of(const SealExchange& exchange) {
 Task<Result<std::vector<std::string>>> exchange_seal_keys(api::Rpc* rpc, Seal* seal,
                                                           std::string address, std::uint64_t level,
                                                           Nanos timeout) {
-  CONCLAVE_CO_TRY_ASSIGN(const auto reply, co_await rpc->call(std::move(address), exchange_seal,
-                                                              encode_exchange(*seal), timeout));
-  CONCLAVE_CO_TRY_ASSIGN(const auto exchange, api::decode_record<SealExchange>(reply));
+  CONCLAVE_CO_TRY_ASSIGN(
+      const auto exchange,
+      co_await api::ask(*rpc, std::move(address), exchange_seal_rpc, own_exchange(*seal), timeout));
   if (exchange.feature_level < level) {
     co_return fail(ErrorCode::failed, "it runs an older version");
   }
@@ -39,7 +39,7 @@ Task<Result<std::vector<std::string>>> exchange_seal_keys(api::Rpc* rpc, Seal* s
 Result<std::string> answer_seal_exchange(Seal& seal, std::string_view request) {
   CONCLAVE_TRY_ASSIGN(const SealExchange exchange, api::decode_record<SealExchange>(request));
   CONCLAVE_TRY(seal.adopt(keys_of(exchange)));
-  return encode_exchange(seal);
+  return api::encode_record(own_exchange(seal));
 }
 
 }  // namespace conclave::daemon

@@ -8,14 +8,11 @@
 #include <vector>
 
 #include "api/model/field.h"
-#include "api/rpc/rpc.h"
+#include "api/rpc/call.h"
 #include "base/core/result.h"
 #include "base/run/seal.h"
 
 namespace conclave::daemon {
-
-/// Servers without this method do not support access control.
-inline constexpr api::RpcMethod exchange_seal{14};
 
 /// Request and reply of exchange_seal. Fields are only ever added.
 struct SealExchange {
@@ -27,6 +24,10 @@ struct SealExchange {
                            api::field(2, "Keys", &SealExchange::keys)};
   }
 };
+
+/// Servers without this method do not support access control.
+inline constexpr api::RpcCall<SealExchange, SealExchange> exchange_seal_rpc{
+    api::RpcMethod::exchange_seal, api::RpcCaller::server, api::computed_timeout};
 
 /// The leader's side: both ends keep the union of their keys, which is returned. Fails with
 /// `failed` or `not_found` if the server at `address` does not support feature level `level`.

@@ -5,8 +5,6 @@
 #include <ctime>
 #include <utility>
 
-#include "api/codec/reader.h"
-#include "api/codec/writer.h"
 #include "base/core/clock_offset.h"
 #include "base/core/host_port.h"
 #include "base/core/text.h"
@@ -16,11 +14,8 @@
 namespace conclave::daemon::problems {
 namespace {
 
-constexpr Nanos server_timeout = std::chrono::seconds(2);
 /// Most removed servers are gone for good, and every examination waits for them.
 constexpr Nanos removed_server_timeout = std::chrono::milliseconds(500);
-/// The leader itself may wait 3 s for dead servers, after a fast examination that was under way.
-constexpr Nanos leader_timeout = std::chrono::seconds(5);
 constexpr Nanos scan_timeout = std::chrono::seconds(2);
 constexpr std::uint64_t leader_silence_ms_max = 5000;
 /// A scan that takes more CPU time than this is reused for 100 times as long as it took.
@@ -67,14 +62,10 @@ Examiner::Examiner(Parts parts)
     : parts_(std::move(parts)),
       sampler_(parts_.node_name, parts_.jobs.metrics(), clock_, parts_.complete_node),
       monitor_(parts_.jobs, parts_.node_name, true, [this] { return examine(); }) {
-  parts_.handlers.add(api::RpcMethod::node_facts, [this](const api::RpcPeer&, const std::string&) {
-    return [](std::string json) -> Task<Result<std::string>> {
-      co_return json;
-    }(api::to_json(sampler_.sample()));
-  });
-  parts_.handlers.add(api::RpcMethod::problems, [this](const api::RpcPeer&, const std::string&) {
-    return answer_follower();
-  });
+  api::serve(parts_.handlers, node_facts_rpc,
+             [this](const api::RpcPeer&, api::NoRequest) { return sampler_.sample(); });
+  api::serve(parts_.handlers, problems_rpc,
+             [this](const api::RpcPeer&, api::NoRequest) { return answer_follower(); });
 }
 
 /// A learner never campaigns, so it remembers a leader that is long gone.
@@ -90,25 +81,17 @@ Task<api::ProblemReport> Examiner::examine() {
   const LeaderInfo leader = live_leader();
   std::optional<Error> leader_error;
   if (!leader.is_leader && !leader.leader_address.empty()) {
-    auto report = co_await ask_leader(leader.leader_address);
+    auto report = co_await api::ask(parts_.rpc, leader.leader_address, problems_rpc, {});
     if (report) co_return std::move(*report);
     leader_error = report.error();
   }
   co_return evaluate(co_await collect(live_leader(), std::move(leader_error)));
 }
 
-Task<Result<std::string>> Examiner::answer_follower() {
+Task<Result<api::ProblemReport>> Examiner::answer_follower() {
   if (!parts_.replica.leader().is_leader)
     co_return fail(ErrorCode::no_leader, "it no longer leads");
-  CONCLAVE_CO_TRY_ASSIGN(const api::ProblemReport report, co_await monitor_.report());
-  co_return api::to_json(report);
-}
-
-Task<Result<api::ProblemReport>> Examiner::ask_leader(std::string address) {
-  CONCLAVE_CO_TRY_ASSIGN(
-      const std::string json,
-      co_await parts_.rpc.call(std::move(address), api::RpcMethod::problems, "", leader_timeout));
-  co_return api::decode_body<api::ProblemReport>(json);
+  co_return co_await monitor_.report();
 }
 
 Task<Facts> Examiner::collect(LeaderInfo leader, std::optional<Error> leader_error) {
@@ -176,10 +159,7 @@ Task<Facts> Examiner::collect(LeaderInfo leader, std::optional<Error> leader_err
 Task<Examiner::Answer> Examiner::ask_server(RaftServerView server, Nanos timeout) {
   if (equal_ignoring_case(server.name, parts_.node_name)) co_return Answer{NodeFacts{}};
   const Nanos before = clock_.wall_now();
-  const auto json =
-      co_await parts_.rpc.call(server.address, api::RpcMethod::node_facts, "", timeout);
-  if (!json) co_return Answer{std::unexpected(json.error())};
-  Answer answer{api::decode_body<NodeFacts>(*json)};
+  Answer answer{co_await api::ask(parts_.rpc, server.address, node_facts_rpc, {}, timeout)};
   if (answer.facts) {
     answer.clock_ahead = certainly_ahead(std::chrono::milliseconds(answer.facts->time_ms), before,
                                          clock_.wall_now());
@@ -188,17 +168,15 @@ Task<Examiner::Answer> Examiner::ask_server(RaftServerView server, Nanos timeout
 }
 
 Task<bool> Examiner::ask_servers(RaftConfigurationView view, Answers* answers) {
-  std::vector<Task<Answer>> calls;
-  calls.reserve(view.servers.size());
-  for (const RaftServerView& server : view.servers)
-    calls.push_back(ask_server(server, server_timeout));
-  *answers = co_await run_together(&parts_.jobs.loop(), "problems", std::move(calls));
+  *answers = co_await api::ask_all(
+      parts_.jobs.loop(), "problems", view.servers,
+      [this](const auto& server) { return ask_server(server, node_facts_rpc.timeout); });
   co_return true;
 }
 
 /// A server whose history has split ignores the leader, so autopilot removes it as dead.
 Task<bool> Examiner::add_removed_split_servers(RaftConfigurationView view, Facts* facts) {
-  std::vector<Task<Answer>> calls;
+  std::vector<RaftServerView> removed;
   for (const auto* members : {&state_.servers, &state_.dead_servers}) {
     for (const api::Member& member : *members) {
       const auto port = member.tags.find("port");
@@ -206,11 +184,12 @@ Task<bool> Examiner::add_removed_split_servers(RaftConfigurationView view, Facts
           std::ranges::count(view.servers, member.id, &RaftServerView::id) > 0)
         continue;
       const auto number = static_cast<std::uint16_t>(parse_u64(port->second).value_or(0));
-      calls.push_back(ask_server({member.id, member.name, join_host_port(member.address, number)},
-                                 removed_server_timeout));
+      removed.push_back({member.id, member.name, join_host_port(member.address, number)});
     }
   }
-  Answers answers = co_await run_together(&parts_.jobs.loop(), "problems", std::move(calls));
+  Answers answers = co_await api::ask_all(
+      parts_.jobs.loop(), "problems", removed,
+      [this](const auto& server) { return ask_server(server, removed_server_timeout); });
   for (Answer& answer : answers) {
     if (answer.facts && answer.facts->split_index > 0)
       facts->nodes.push_back(std::move(*answer.facts));

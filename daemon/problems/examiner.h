@@ -10,7 +10,10 @@
 #include <string>
 #include <vector>
 
+#include "api/codec/reader.h"
+#include "api/codec/writer.h"
 #include "api/model/problem.h"
+#include "api/rpc/call.h"
 #include "api/rpc/rpc.h"
 #include "base/jobs/runner.h"
 #include "daemon/members/operations.h"
@@ -22,6 +25,28 @@
 #include "daemon/store/store.h"
 
 namespace conclave::daemon::problems {
+
+/// Marks a reply that is sent as JSON instead of as a record.
+template <class T>
+struct AsJson {};
+
+}  // namespace conclave::daemon::problems
+
+template <class T>
+struct conclave::api::RpcBody<conclave::daemon::problems::AsJson<T>> {
+  using Value = T;
+
+  static std::string encode(const T& value) { return to_json(value); }
+  static Result<T> decode(const std::string& json) { return decode_body<T>(json); }
+};
+
+namespace conclave::daemon::problems {
+
+inline constexpr api::RpcCall<api::NoRequest, AsJson<NodeFacts>> node_facts_rpc{
+    api::RpcMethod::node_facts, api::RpcCaller::server, std::chrono::seconds(2)};
+/// The leader itself may wait 3 s for dead servers, after a fast examination that was under way.
+inline constexpr api::RpcCall<api::NoRequest, AsJson<api::ProblemReport>> problems_rpc{
+    api::RpcMethod::problems, api::RpcCaller::server, std::chrono::seconds(5)};
 
 class Examiner {
  public:
@@ -56,8 +81,7 @@ class Examiner {
   using Answers = std::vector<Answer>;
 
   Task<api::ProblemReport> examine();
-  Task<Result<std::string>> answer_follower();
-  Task<Result<api::ProblemReport>> ask_leader(std::string address);
+  Task<Result<api::ProblemReport>> answer_follower();
   /// `leader_error` says why the leader's report is missing; nullopt = it was not asked for.
   Task<Facts> collect(LeaderInfo leader, std::optional<Error> leader_error);
   Task<Answer> ask_server(RaftServerView server, Nanos timeout);

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Typed calls between nodes, and the retry rule for operations that only the leader performs.
+/// The retry rule for operations that only the leader performs.
 /// Proposals and reads have their own path (forwarder.h, read_gate.h). Main thread.
 
 #include <algorithm>
@@ -9,24 +9,12 @@
 #include <type_traits>
 #include <utility>
 
-#include "api/model/record.h"
-#include "api/rpc/rpc.h"
 #include "base/core/reason_text.h"
 #include "base/jobs/runner.h"
 #include "base/run/cancel_token.h"
 #include "daemon/replica/replica.h"
 
 namespace conclave::daemon {
-
-/// Sends one record and decodes the record of the reply.
-template <class Reply, class Request>
-Task<Result<Reply>> call_node(api::Rpc* rpc, std::string address, api::RpcMethod method,
-                              Request request, Nanos timeout) {
-  CONCLAVE_CO_TRY_ASSIGN(
-      const std::string body,
-      co_await rpc->call(std::move(address), method, api::encode_record(request), timeout));
-  co_return api::decode_record<Reply>(body);
-}
 
 struct LeaderRetry {
   static constexpr Nanos pause = std::chrono::milliseconds(50);

@@ -109,8 +109,8 @@ void Forwarder::forward_queued() {
 }
 
 Task<void> Forwarder::send_call(std::uint64_t call, std::string address, std::string body) {
-  auto reply = co_await context_.rpc->call(std::move(address), api::RpcMethod::propose,
-                                           std::move(body), context_.options.forward_timeout);
+  auto reply = co_await context_.rpc->call(std::move(address), propose_rpc.method, std::move(body),
+                                           context_.options.forward_timeout);
   on_reply(call, std::move(reply));
 }
 

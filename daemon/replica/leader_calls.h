@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/model/field.h"
+#include "api/rpc/call.h"
 #include "base/core/result.h"
 #include "daemon/command/command.h"
 
@@ -107,5 +108,10 @@ struct ReadIndexAnswer {
     return api::FieldTable{api::field(1, "Index", &ReadIndexAnswer::index)};
   }
 };
+
+inline constexpr api::RpcCall<ProposeCall, ProposeAnswers> propose_rpc{
+    api::RpcMethod::propose, api::RpcCaller::server, api::computed_timeout};
+inline constexpr api::RpcCall<ReadIndexCall, ReadIndexAnswer> read_index_rpc{
+    api::RpcMethod::read_index, api::RpcCaller::server, std::chrono::seconds(2)};
 
 }  // namespace conclave::daemon

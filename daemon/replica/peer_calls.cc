@@ -60,10 +60,10 @@ class PeerCalls::Batch {
 };
 
 void PeerCalls::connect(api::RpcHandlers& handlers) {
-  handlers.add(api::RpcMethod::propose, [this](const api::RpcPeer& peer, std::string body) {
+  handlers.add(propose_rpc, [this](const api::RpcPeer& peer, std::string body) {
     return answer_propose(std::move(body), peer.reads_reasons);
   });
-  handlers.add(api::RpcMethod::read_index, [this](const api::RpcPeer&, std::string body) {
+  handlers.add(read_index_rpc, [this](const api::RpcPeer&, std::string body) {
     return answer_read_index(std::move(body));
   });
 }

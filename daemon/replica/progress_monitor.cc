@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/model/record.h"
 #include "base/run/log.h"
 #include "daemon/replica/leader_calls.h"
 #include "raft/core/configuration.h"
@@ -12,7 +11,6 @@ namespace conclave::daemon {
 namespace {
 
 constexpr std::uint64_t ask_period_ticks = 20;
-constexpr Nanos ask_timeout = std::chrono::seconds(2);
 
 }  // namespace
 
@@ -89,11 +87,8 @@ bool ProgressMonitor::is_follower_behind(const std::string& id) const {
 }
 
 Task<void> ProgressMonitor::ask_leader(std::string address) {
-  const auto reply = co_await context_.rpc->call(std::move(address), api::RpcMethod::read_index,
-                                                 api::encode_record(ReadIndexCall{}), ask_timeout);
+  const auto answer = co_await api::ask(*context_.rpc, std::move(address), read_index_rpc, {});
   is_asking_ = false;
-  if (!reply) co_return;
-  const auto answer = api::decode_record<ReadIndexAnswer>(*reply);
   if (!answer) co_return;
   leader_index_ = std::max(leader_index_, raft::Index{answer->index});
   if (!first_leader_index_) first_leader_index_ = leader_index_;

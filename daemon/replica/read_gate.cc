@@ -134,9 +134,8 @@ void ReadGate::ask_quorum() {
 
 Task<void> ReadGate::ask_leader(Consistency consistency, std::uint64_t call, std::string address) {
   const ReadIndexCall asked{.consistent = consistency == Consistency::consistent};
-  auto reply =
-      co_await context_.rpc->call(std::move(address), api::RpcMethod::read_index,
-                                  api::encode_record(asked), context_.options.rpc_hold_timeout);
+  auto reply = co_await api::ask_undecoded(*context_.rpc, std::move(address), read_index_rpc, asked,
+                                           context_.options.rpc_hold_timeout);
   leader_answered(consistency, call, std::move(reply));
 }
 

@@ -7,7 +7,6 @@
 #include <boost/asio/async_result.hpp>
 #include <cerrno>
 
-#include "api/model/record.h"
 #include "base/run/file.h"
 #include "base/run/log.h"
 #include "base/run/sleep.h"
@@ -19,37 +18,19 @@ namespace {
 
 constexpr std::uint64_t piece_bytes = 1 << 20;
 constexpr std::size_t candidates_max = 2;
-constexpr Nanos piece_timeout = std::chrono::seconds(10);
 constexpr Nanos retry_after = std::chrono::seconds(1);
 /// Until a server has taken the whole file.
 constexpr Nanos offer_timeout = std::chrono::minutes(10);
 
 enum class Kind : std::uint8_t { read = 0, take = 1 };
 
-/// The request of RpcMethod::snapshot_file. Read: the answer is a piece from `offset`, empty at the
-/// end. Take: the answer, empty, comes when the server has fetched the file from `address`.
-struct FileCall {
-  std::uint64_t kind = 0;  ///< A Kind.
-  std::string id;
-  std::uint64_t offset = 0;
-  std::uint64_t size = 0;
-  std::string address;
-
-  static constexpr auto fields() {
-    using api::field;
-    return api::FieldTable{field(1, "Kind", &FileCall::kind), field(2, "ID", &FileCall::id),
-                           field(3, "Offset", &FileCall::offset), field(4, "Size", &FileCall::size),
-                           field(5, "Address", &FileCall::address)};
-  }
-};
-
-std::string encode_call(Kind kind, std::string id, std::uint64_t offset, std::uint64_t size,
-                        std::string address) {
-  return api::encode_record(FileCall{.kind = static_cast<std::uint64_t>(kind),
-                                     .id = std::move(id),
-                                     .offset = offset,
-                                     .size = size,
-                                     .address = std::move(address)});
+FileCall file_call(Kind kind, std::string id, std::uint64_t offset, std::uint64_t size,
+                   std::string address) {
+  return {.kind = static_cast<std::uint64_t>(kind),
+          .id = std::move(id),
+          .offset = offset,
+          .size = size,
+          .address = std::move(address)};
 }
 
 Result<void> write_piece(const std::string& path, std::uint64_t offset, std::string_view bytes) {
@@ -98,8 +79,9 @@ SnapshotTransfer::SnapshotTransfer(Loop& main, Snapshots& snapshots,
 
 void SnapshotTransfer::connect(api::Rpc& rpc, api::RpcHandlers& handlers) {
   rpc_ = &rpc;
-  handlers.add(api::RpcMethod::snapshot_file,
-               [this](const api::RpcPeer&, std::string body) { return answer(std::move(body)); });
+  api::serve(handlers, snapshot_file_rpc, [this](const api::RpcPeer&, Result<FileCall> call) {
+    return answer(std::move(call));
+  });
 }
 
 void SnapshotTransfer::keep(const std::string& id) {
@@ -149,9 +131,9 @@ Task<Result<void>> SnapshotTransfer::store_on_majority(std::string id, std::uint
 }
 
 Task<void> SnapshotTransfer::offer(std::shared_ptr<Spread> spread, raft::Server server) {
-  std::string call = encode_call(Kind::take, spread->id, 0, spread->size, own_address());
-  const Result<std::string> taken = co_await rpc_->call(
-      server.address, api::RpcMethod::snapshot_file, std::move(call), offer_timeout);
+  const FileCall call = file_call(Kind::take, spread->id, 0, spread->size, own_address());
+  const Result<std::string> taken =
+      co_await api::ask(*rpc_, server.address, snapshot_file_rpc, call, offer_timeout);
   spread->open -= 1;
   if (taken) {
     spread->have.insert(server.id);
@@ -175,7 +157,7 @@ Task<void> SnapshotTransfer::fetch_until_here(std::string id, std::uint64_t size
 
 Task<Result<void>> SnapshotTransfer::fetch(std::string id, std::uint64_t size,
                                            std::string address) {
-  while (!fetching_.insert(id).second) co_await fetched_.wait_for(piece_timeout);
+  while (!fetching_.insert(id).second) co_await fetched_.wait_for(snapshot_file_rpc.timeout);
   Result<void> result;
   if (!snapshots_.has(id)) {
     const std::string path = snapshots_.new_path();
@@ -193,9 +175,8 @@ Task<Result<void>> SnapshotTransfer::fetch_into(std::string path, std::string id
     co_return fail(ErrorCode::not_found, "there is no such snapshot");
   }
   for (std::uint64_t offset = 0; offset < size;) {
-    std::string call = encode_call(Kind::read, id, offset, size, {});
-    Result<std::string> piece =
-        co_await rpc_->call(address, api::RpcMethod::snapshot_file, std::move(call), piece_timeout);
+    const FileCall call = file_call(Kind::read, id, offset, size, {});
+    Result<std::string> piece = co_await api::ask(*rpc_, address, snapshot_file_rpc, call);
     if (!piece) co_return std::unexpected(piece.error());
     if (piece->empty() || piece->size() > size - offset) {
       co_return fail(ErrorCode::corrupt, "the snapshot size does not match its declared size");
@@ -217,8 +198,7 @@ Task<Result<void>> SnapshotTransfer::fetch_into(std::string path, std::string id
   co_return taken;
 }
 
-Task<Result<std::string>> SnapshotTransfer::answer(std::string body) {
-  Result<FileCall> call = api::decode_record<FileCall>(body);
+Task<Result<std::string>> SnapshotTransfer::answer(Result<FileCall> call) {
   if (!call) co_return fail(ErrorCode::bad_request, "the call cannot be decoded");
   if (call->kind == static_cast<std::uint64_t>(Kind::read)) {
     co_return co_await answer_read(std::move(call->id), call->offset);

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "api/rpc/call.h"
 #include "api/rpc/rpc.h"
 #include "base/core/result.h"
 #include "base/run/condition.h"
@@ -19,6 +20,26 @@
 #include "raft/core/types.h"
 
 namespace conclave::daemon {
+
+/// The request of RpcMethod::snapshot_file. Read: the answer is a piece from `offset`, empty at the
+/// end. Take: the answer, empty, comes when the server has fetched the file from `address`.
+struct FileCall {
+  std::uint64_t kind = 0;  ///< 0 = read, 1 = take.
+  std::string id;
+  std::uint64_t offset = 0;
+  std::uint64_t size = 0;
+  std::string address;
+
+  static constexpr auto fields() {
+    using api::field;
+    return api::FieldTable{field(1, "Kind", &FileCall::kind), field(2, "ID", &FileCall::id),
+                           field(3, "Offset", &FileCall::offset), field(4, "Size", &FileCall::size),
+                           field(5, "Address", &FileCall::address)};
+  }
+};
+
+inline constexpr api::RpcCall<FileCall, std::string> snapshot_file_rpc{
+    api::RpcMethod::snapshot_file, api::RpcCaller::server, std::chrono::seconds(10)};
 
 class SnapshotTransfer {
  public:
@@ -42,7 +63,7 @@ class SnapshotTransfer {
   Task<Result<void>> fetch(std::string id, std::uint64_t size, std::string address);
   Task<Result<void>> fetch_into(std::string path, std::string id, std::uint64_t size,
                                 std::string address);
-  Task<Result<std::string>> answer(std::string body);
+  Task<Result<std::string>> answer(Result<FileCall> call);
   Task<Result<std::string>> answer_read(std::string id, std::uint64_t offset);
   std::string own_address() const;
   std::vector<raft::Server> others() const;

@@ -129,8 +129,7 @@ Task<Result<std::string>> Enrolment::on_unauthenticated(std::string details, std
   co_return reply;
 }
 
-Task<Result<std::string>> Enrolment::on_forwarded(std::string body) {
-  CONCLAVE_CO_TRY_ASSIGN(auto call, api::decode_record<EnrolCall>(body));
+Task<Result<std::string>> Enrolment::on_forwarded(EnrolCall call) {
   if (!parts_.raft.is_leader()) co_return fail_without_leader();
   co_return co_await enrol_as_leader(std::move(call));
 }
@@ -140,8 +139,7 @@ Task<Result<std::string>> Enrolment::enrol(EnrolCall call) {
   co_return co_await call_leader(
       parts_.jobs, parts_.replica, {.patience = {}}, [&] { return enrol_as_leader(call); },
       [&](std::string leader, Nanos) {
-        return parts_.rpc.call(std::move(leader), api::RpcMethod::enrol, api::encode_record(call),
-                               membership_call_timeout);
+        return api::ask(parts_.rpc, std::move(leader), enrol_rpc, call);
       });
 }
 

@@ -25,7 +25,7 @@ class Enrolment {
   /// Handles an unauthenticated peer's hello and returns the reply details. The peer sees errors.
   Task<Result<std::string>> on_unauthenticated(std::string details, std::string binding);
   /// Handles an enrolment that another server has forwarded.
-  Task<Result<std::string>> on_forwarded(std::string body);
+  Task<Result<std::string>> on_forwarded(EnrolCall call);
 
  private:
   Task<Result<std::string>> enrol(EnrolCall call);

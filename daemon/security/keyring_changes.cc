@@ -6,17 +6,14 @@
 #include <utility>
 
 #include "api/model/member.h"
-#include "api/model/record.h"
 #include "base/run/log.h"
 #include "base/run/run_on.h"
-#include "base/run/run_together.h"
 #include "daemon/replica/call_leader.h"
 #include "daemon/tables/members.h"
 
 namespace conclave::daemon {
 namespace {
 
-constexpr Nanos exchange_timeout = std::chrono::seconds(5);
 /// Maximum number of changes waiting for the mutex, and their timeout.
 constexpr std::size_t turns_max = 16;
 constexpr Nanos turn_patience = std::chrono::seconds(20);
@@ -43,7 +40,7 @@ KeyringChanges::KeyringChanges(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers&
   jobs.add({.name = "keyring", .period = exchange_period, .run = [this](JobRun) {
               return ask_leader();
             }});
-  handlers.add(api::exchange_keyring, [this](const api::RpcPeer&, std::string body) {
+  handlers.add(api::exchange_keyring_rpc, [this](const api::RpcPeer&, std::string body) {
     return on_exchange(std::move(body));
   });
 }
@@ -80,17 +77,15 @@ Result<void> KeyringChanges::adopt(const api::KeyringRecord& record) {
 }
 
 Task<Result<api::KeyringRecord>> KeyringChanges::exchange(std::string address) {
-  return call_node<api::KeyringRecord>(&rpc_, std::move(address), api::exchange_keyring,
-                                       keyring_->record(), exchange_timeout);
+  return api::ask(rpc_, std::move(address), api::exchange_keyring_rpc, keyring_->record());
 }
 
 /// What the other servers of the configuration have.
 Task<std::vector<KeyringChanges::Answer>> KeyringChanges::exchange_all() {
   std::vector<raft::Server> others = raft_.configuration().servers;
   std::erase_if(others, [&](const raft::Server& one) { return one.id.value == self_id_; });
-  std::vector<Task<Result<api::KeyringRecord>>> exchanges;
-  for (const raft::Server& server : others) exchanges.push_back(exchange(server.address));
-  auto records = co_await run_together(&main_, "keyring", std::move(exchanges));
+  auto records = co_await api::ask_all(
+      main_, "keyring", others, [this](const auto& server) { return exchange(server.address); });
   std::vector<Answer> answers;
   for (std::size_t n = 0; n < others.size(); ++n) {
     answers.push_back({others[n].id.value, std::move(records[n])});

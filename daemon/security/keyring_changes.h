@@ -30,7 +30,7 @@ class KeyringChanges final : public KeyringOperations {
   /// How often a node asks whether its keys are those of the cluster.
   static constexpr Nanos exchange_period = std::chrono::seconds(10);
 
-  /// References outlive this object; `reader` is main's. Answers api::exchange_keyring.
+  /// References outlive this object; `reader` is main's. Answers api::exchange_keyring_rpc.
   KeyringChanges(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers& handlers, Replica& replica,
                  RaftControl& raft, Reader& reader, std::shared_ptr<api::ClusterKeyring> keyring,
                  std::string self_id);

@@ -6,13 +6,11 @@
 #include <iterator>
 #include <utility>
 
-#include "api/model/record.h"
 #include "api/model/security_step.h"
 #include "base/core/text.h"
 #include "base/core/utc.h"
 #include "base/run/log.h"
 #include "base/run/run_on.h"
-#include "base/run/run_together.h"
 #include "daemon/members/quorum/dead_servers.h"
 #include "daemon/members/reconcile.h"
 #include "daemon/replica/call_leader.h"
@@ -27,7 +25,6 @@ namespace {
 
 using Status = api::MemberStatus;
 
-constexpr Nanos statuses_timeout = std::chrono::seconds(3);
 /// A node that has not renewed its lease here for this long has moved to another server.
 constexpr Nanos forget_after = std::chrono::minutes(2);
 constexpr Nanos cleaning_period = std::chrono::seconds(10);
@@ -188,9 +185,7 @@ Task<Result<SecurityReply>> SecurityController::tell(SecurityCall call) {
   auto complete = co_await call_leader(
       parts_.jobs, parts_.replica, {.patience = {}}, [&] { return with_token(*reply, call.name); },
       [&](std::string leader, Nanos) {
-        return call_node<SecurityReply>(&parts_.rpc, std::move(leader),
-                                        api::RpcMethod::pass_security, call,
-                                        membership_call_timeout);
+        return api::ask(parts_.rpc, std::move(leader), pass_security_rpc, call);
       });
   if (complete || parts_.raft.is_leader()) co_return complete;
   // Return the certificate without waiting, since it does not depend on a leader.
@@ -205,8 +200,7 @@ Task<Result<SecurityReply>> SecurityController::with_token(SecurityReply reply, 
   co_return reply;
 }
 
-Task<Result<std::string>> SecurityController::on_tell(api::RpcPeer peer, std::string body) {
-  CONCLAVE_CO_TRY_ASSIGN(auto call, api::decode_record<SecurityCall>(body));
+Task<Result<SecurityReply>> SecurityController::on_tell(api::RpcPeer peer, SecurityCall call) {
   if (call.id != peer.node_id || call.name != peer.name) {
     co_return fail(ErrorCode::denied, "a node may only request its own certificate");
   }
@@ -222,15 +216,12 @@ Task<Result<std::string>> SecurityController::on_tell(api::RpcPeer peer, std::st
                                "(`conclave cluster join-token`)",
                                call.name));
   }
-  CONCLAVE_CO_TRY_ASSIGN(const auto reply, co_await tell(std::move(call)));
-  co_return api::encode_record(reply);
+  co_return co_await tell(std::move(call));
 }
 
-Task<Result<std::string>> SecurityController::on_forwarded(std::string body) {
-  CONCLAVE_CO_TRY_ASSIGN(auto call, api::decode_record<SecurityCall>(body));
+Task<Result<SecurityReply>> SecurityController::on_forwarded(SecurityCall call) {
   if (!parts_.raft.is_leader()) co_return fail_without_leader();
-  CONCLAVE_CO_TRY_ASSIGN(const auto reply, co_await tell(std::move(call)));
-  co_return api::encode_record(reply);
+  co_return co_await tell(std::move(call));
 }
 
 // --- the leader
@@ -261,9 +252,7 @@ std::vector<NodeSecurityStatus> SecurityController::statuses() const {
   return all;
 }
 
-Task<Result<std::string>> SecurityController::on_list() {
-  co_return api::encode_record(NodeSecurityStatuses{statuses()});
-}
+NodeSecurityStatuses SecurityController::on_list() { return {statuses()}; }
 
 /// Collects node statuses from all servers. The newest wins, since nodes move between servers.
 Task<std::map<std::string, NodeSecurityStatus>> SecurityController::ask_servers() {
@@ -271,9 +260,10 @@ Task<std::map<std::string, NodeSecurityStatus>> SecurityController::ask_servers(
   std::vector<raft::Server> others = parts_.raft.configuration().servers;
   std::erase_if(others,
                 [&](const raft::Server& one) { return one.id.value == parts_.card().node.id; });
-  std::vector<Task<Result<NodeSecurityStatuses>>> calls;
-  for (const raft::Server& server : others) calls.push_back(ask(server.address));
-  for (auto& list : co_await run_together(&parts_.main, "security", std::move(calls))) {
+  auto lists = co_await api::ask_all(parts_.main, "security", others, [this](const auto& server) {
+    return api::ask(parts_.rpc, server.address, list_security_rpc, {});
+  });
+  for (auto& list : lists) {
     if (list) std::ranges::move(list->nodes, std::back_inserter(all));
   }
   std::map<std::string, NodeSecurityStatus> latest;
@@ -283,13 +273,6 @@ Task<std::map<std::string, NodeSecurityStatus>> SecurityController::ask_servers(
     latest[one.id] = std::move(one);
   }
   co_return latest;
-}
-
-Task<Result<NodeSecurityStatuses>> SecurityController::ask(std::string address) {
-  CONCLAVE_CO_TRY_ASSIGN(const auto reply,
-                         co_await parts_.rpc.call(std::move(address), api::RpcMethod::list_security,
-                                                  {}, statuses_timeout));
-  co_return api::decode_record<NodeSecurityStatuses>(reply);
 }
 
 api::SecurityReport SecurityController::report_of(

@@ -36,9 +36,9 @@ class SecurityController final : public SecurityOperations {
 
   // --- called by nodes, and by this server for itself
   Task<Result<SecurityReply>> tell(SecurityCall call);
-  Task<Result<std::string>> on_tell(api::RpcPeer peer, std::string body);
-  Task<Result<std::string>> on_forwarded(std::string body);
-  Task<Result<std::string>> on_list();
+  Task<Result<SecurityReply>> on_tell(api::RpcPeer peer, SecurityCall call);
+  Task<Result<SecurityReply>> on_forwarded(SecurityCall call);
+  NodeSecurityStatuses on_list();
 
   // --- leader only
   /// Creates the CA that `auto_encrypt` needs, unless it exists.
@@ -82,7 +82,6 @@ class SecurityController final : public SecurityOperations {
 
   std::vector<NodeSecurityStatus> statuses() const;
   Task<std::map<std::string, NodeSecurityStatus>> ask_servers();
-  Task<Result<NodeSecurityStatuses>> ask(std::string address);
   api::SecurityReport report_of(const std::map<std::string, NodeSecurityStatus>& statuses);
 
   Task<Result<api::SecurityReport>> report_on_main();

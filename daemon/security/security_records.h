@@ -10,6 +10,7 @@
 
 #include "api/model/field.h"
 #include "api/model/security.h"
+#include "api/rpc/call.h"
 
 namespace conclave::daemon {
 
@@ -179,5 +180,21 @@ struct NodeSecurityStatuses {
     return api::FieldTable{api::field(1, "Nodes", &NodeSecurityStatuses::nodes)};
   }
 };
+
+/// An agent reports its security status to its server, and learns what has changed.
+inline constexpr api::RpcCall<SecurityCall, SecurityReply> tell_security_rpc{
+    api::RpcMethod::tell_security, api::RpcCaller::any_node, std::chrono::seconds(3)};
+/// A server passes an agent's report on to the leader.
+inline constexpr api::RpcCall<SecurityCall, SecurityReply> pass_security_rpc{
+    api::RpcMethod::pass_security, api::RpcCaller::server, std::chrono::seconds(10)};
+
+/// The leader asks a server what its agents have reported.
+inline constexpr api::RpcCall<api::NoRequest, NodeSecurityStatuses> list_security_rpc{
+    api::RpcMethod::list_security, api::RpcCaller::server, std::chrono::seconds(3)};
+
+/// A server passes a node's request for a certificate on to the leader. The reply is an EnrolReply,
+/// which the server relays undecoded.
+inline constexpr api::RpcCall<EnrolCall, std::string> enrol_rpc{
+    api::RpcMethod::enrol, api::RpcCaller::server, std::chrono::seconds(10)};
 
 }  // namespace conclave::daemon

@@ -9,21 +9,20 @@ namespace conclave::daemon {
 
 ServerSecurity::ServerSecurity(MembershipParts& parts, api::RpcHandlers& handlers)
     : acl_(parts), controller_(parts, acl_), enrolment_(parts, controller_) {
-  using api::RpcMethod;
   parts.security = this;
-  handlers.add(exchange_seal, [this](api::RpcPeer peer, std::string body) {
+  handlers.add(exchange_seal_rpc, [this](api::RpcPeer peer, std::string body) {
     return acl_.on_exchange(std::move(peer), std::move(body));
   });
-  handlers.add(RpcMethod::tell_security, [this](api::RpcPeer peer, std::string body) {
-    return controller_.on_tell(std::move(peer), std::move(body));
+  api::serve(handlers, tell_security_rpc, [this](const api::RpcPeer& peer, SecurityCall call) {
+    return controller_.on_tell(peer, std::move(call));
   });
-  handlers.add(RpcMethod::pass_security, [this](const api::RpcPeer&, std::string body) {
-    return controller_.on_forwarded(std::move(body));
+  api::serve(handlers, pass_security_rpc, [this](const api::RpcPeer&, SecurityCall call) {
+    return controller_.on_forwarded(std::move(call));
   });
-  handlers.add(RpcMethod::list_security,
-               [this](const api::RpcPeer&, const std::string&) { return controller_.on_list(); });
-  handlers.add(RpcMethod::enrol, [this](const api::RpcPeer&, std::string body) {
-    return enrolment_.on_forwarded(std::move(body));
+  api::serve(handlers, list_security_rpc,
+             [this](const api::RpcPeer&, api::NoRequest) { return controller_.on_list(); });
+  api::serve(handlers, enrol_rpc, [this](const api::RpcPeer&, EnrolCall call) {
+    return enrolment_.on_forwarded(std::move(call));
   });
   using namespace std::chrono_literals;
   parts.jobs.add({.name = "acl_reconciliation",

@@ -4,12 +4,11 @@
 #include <chrono>
 #include <utility>
 
-#include "api/model/record.h"
 #include "base/core/humanize.h"
+#include "base/core/reason_text.h"
 #include "base/run/log.h"
 #include "base/run/run_on.h"
-#include "base/run/run_together.h"
-#include "daemon/replica/call_leader.h"
+#include "daemon/replica/replica.h"
 #include "daemon/space/shrink_rules.h"
 #include "daemon/space/state_rewrite.h"
 
@@ -22,17 +21,7 @@ constexpr Nanos coordination_period = std::chrono::seconds(10);
 constexpr Nanos busy_server_pause = std::chrono::milliseconds(500);
 /// After any run, so that a load that needs a large file is not copied again and again.
 constexpr Nanos automatic_run_pause = std::chrono::hours(1);
-constexpr Nanos file_status_timeout = std::chrono::seconds(2);
 constexpr Nanos shrink_timeout = std::chrono::hours(2);
-
-/// The request of RpcMethod::shrink_files. The reply is an api::StateFile.
-struct ShrinkCall {
-  bool shrinks = false;  ///< The server shrinks its file before it replies.
-
-  static constexpr auto fields() {
-    return api::FieldTable{api::field(1, "Shrinks", &ShrinkCall::shrinks)};
-  }
-};
 
 std::string size_text(std::uint64_t bytes) { return bytes_in_words(static_cast<double>(bytes)); }
 
@@ -54,10 +43,8 @@ FileShrinker::FileShrinker(Parts parts)
   parts_.jobs.add({.name = "state_file", .period = file_sample_period, .run = [this] {
                      return sample_file();
                    }});
-  parts_.handlers.add(api::RpcMethod::shrink_files,
-                      [this](const api::RpcPeer& peer, std::string body) {
-                        return answer(peer.may_serve, std::move(body));
-                      });
+  api::serve(parts_.handlers, shrink_files_rpc,
+             [this](const api::RpcPeer&, ShrinkCall call) { return answer(call); });
 }
 
 JobResult FileShrinker::sample_file() {
@@ -112,11 +99,9 @@ Task<Result<void>> FileShrinker::shrink_on_main() {
   co_return last_result_;
 }
 
-Task<Result<std::string>> FileShrinker::answer(bool may_serve, std::string body) {
-  if (!may_serve) co_return fail(ErrorCode::denied, "only servers may ask about the state's file");
-  CONCLAVE_CO_TRY_ASSIGN(const auto call, api::decode_record<ShrinkCall>(body));
+Task<Result<api::StateFile>> FileShrinker::answer(ShrinkCall call) {
   if (call.shrinks) CONCLAVE_CO_TRY(co_await shrink_on_main());
-  co_return api::encode_record(own_file());
+  co_return own_file();
 }
 
 Task<std::vector<RaftServerView>> FileShrinker::servers_in_order() {
@@ -128,17 +113,11 @@ Task<std::vector<RaftServerView>> FileShrinker::servers_in_order() {
 }
 
 Task<api::StateFile> FileShrinker::ask(RaftServerView server, bool shrinks) {
-  std::string request = api::encode_record(ShrinkCall{shrinks});
-  Result<std::string> reply;
-  if (server.id == parts_.node_id) {
-    reply = co_await answer(true, std::move(request));
-  } else {
-    reply =
-        co_await parts_.rpc.call(server.address, api::RpcMethod::shrink_files, std::move(request),
-                                 shrinks ? shrink_timeout : file_status_timeout);
-  }
-  Result<api::StateFile> file = reply ? api::decode_record<api::StateFile>(*reply)
-                                      : Result<api::StateFile>(std::unexpected(reply.error()));
+  const Nanos timeout = shrinks ? shrink_timeout : shrink_files_rpc.timeout;
+  auto call = server.id == parts_.node_id
+                  ? answer({shrinks})
+                  : api::ask(parts_.rpc, server.address, shrink_files_rpc, {shrinks}, timeout);
+  Result<api::StateFile> file = co_await std::move(call);
   if (!file) {
     const bool is_old = file.error().code == ErrorCode::not_found;
     file = api::StateFile{.error = is_old ? "its version cannot defragment" : file.error().message};
@@ -147,11 +126,10 @@ Task<api::StateFile> FileShrinker::ask(RaftServerView server, bool shrinks) {
   co_return std::move(*file);
 }
 
-Task<std::vector<api::StateFile>> FileShrinker::ask_all(std::vector<RaftServerView> servers) {
-  std::vector<Task<api::StateFile>> calls;
-  calls.reserve(servers.size());
-  for (RaftServerView& server : servers) calls.push_back(ask(std::move(server), false));
-  co_return co_await run_together(&parts_.jobs.loop(), "state files", std::move(calls));
+Task<std::vector<api::StateFile>> FileShrinker::files_of(
+    const std::vector<RaftServerView>& servers) {
+  return api::ask_all(parts_.jobs.loop(), "state files", servers,
+                      [this](const RaftServerView& server) { return ask(server, false); });
 }
 
 Task<Result<api::DefragReport>> FileShrinker::report(bool begins_round) {
@@ -167,7 +145,7 @@ Task<Result<api::DefragReport>> FileShrinker::report_on_main(bool begins_round) 
   // The sizes are read afterwards, so a report without a running round has its results.
   api::DefragReport report{.is_running = is_round_wanted_, .term = parts_.replica.leader().term};
   const auto servers = co_await servers_in_order();
-  report.servers = co_await ask_all(servers);
+  report.servers = co_await files_of(servers);
   for (std::size_t n = 0; n < servers.size(); ++n) {
     const auto failed = round_errors_.find(servers[n].id);
     if (report.servers[n].error.empty() && failed != round_errors_.end())
@@ -184,7 +162,7 @@ void FileShrinker::end_round() {
 
 Task<JobResult> FileShrinker::coordinate(JobRun run) {
   const auto servers = co_await servers_in_order();
-  const auto files = co_await ask_all(servers);
+  const auto files = co_await files_of(servers);
   // An earlier leader or an etcd client may have begun a run.
   if (std::ranges::any_of(files, &api::StateFile::is_running)) co_return busy_server_pause;
   if (is_round_wanted_) {

@@ -13,12 +13,25 @@
 #include <vector>
 
 #include "api/model/defrag.h"
+#include "api/rpc/call.h"
 #include "api/rpc/rpc.h"
 #include "base/jobs/runner.h"
 #include "base/run/condition.h"
 #include "daemon/members/operations.h"
 
 namespace conclave::daemon {
+
+struct ShrinkCall {
+  bool shrinks = false;  ///< The server shrinks its file before it replies.
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Shrinks", &ShrinkCall::shrinks)};
+  }
+};
+
+/// A call that shrinks the file has a longer timeout.
+inline constexpr api::RpcCall<ShrinkCall, api::StateFile> shrink_files_rpc{
+    api::RpcMethod::shrink_files, api::RpcCaller::server, std::chrono::seconds(2)};
 
 class GenerationStore;
 class Replica;
@@ -51,13 +64,13 @@ class FileShrinker {
   JobResult sample_file();
   api::StateFile own_file() const;
   Task<Result<void>> shrink_on_main();
-  Task<Result<std::string>> answer(bool may_serve, std::string body);
+  Task<Result<api::StateFile>> answer(ShrinkCall call);
 
   Task<Result<api::DefragReport>> report_on_main(bool begins_round);
   Task<std::vector<RaftServerView>> servers_in_order();
   /// A failure is returned in StateFile::error.
   Task<api::StateFile> ask(RaftServerView server, bool shrinks);
-  Task<std::vector<api::StateFile>> ask_all(std::vector<RaftServerView> servers);
+  Task<std::vector<api::StateFile>> files_of(const std::vector<RaftServerView>& servers);
   void end_round();
   Task<JobResult> coordinate(JobRun run);
   Task<void> shrink_all(JobRun run, std::vector<RaftServerView> servers);

@@ -11,6 +11,7 @@
 
 #include "api/model/field.h"
 #include "api/model/trends.h"
+#include "api/rpc/call.h"
 
 namespace conclave::daemon {
 
@@ -94,5 +95,8 @@ class RecentSamples {
  private:
   std::map<std::string, std::map<std::uint64_t, MetricsSample>> by_node_;
 };
+
+inline constexpr api::RpcCall<SampleExchange, SampleExchange> recent_metrics_rpc{
+    api::RpcMethod::recent_metrics, api::RpcCaller::server, std::chrono::seconds(2)};
 
 }  // namespace conclave::daemon

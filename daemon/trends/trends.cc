@@ -5,17 +5,13 @@
 #include <cstddef>
 #include <utility>
 
-#include "api/model/record.h"
 #include "base/core/text.h"
 #include "base/run/run_on.h"
-#include "base/run/run_together.h"
-#include "daemon/replica/call_leader.h"
 
 namespace conclave::daemon {
 namespace {
 
 constexpr std::uint64_t leader_silence_ms_max = 5000;
-constexpr Nanos exchange_timeout = std::chrono::seconds(2);
 /// By this long after an interval's end, all servers are expected to have its sample.
 constexpr std::uint64_t settling_s = 1;
 /// An exchange repeats this much, because the leader hears from the other followers in between.
@@ -43,8 +39,9 @@ Trends::Trends(JobRunner& jobs, Replica& replica, api::Rpc& rpc, api::RpcHandler
   jobs.add({.name = "trends", .delay = rest_of_interval(clock_), .run = [this](JobRun) {
               return sample_and_exchange();
             }});
-  handlers.add(api::RpcMethod::recent_metrics,
-               [this](const api::RpcPeer&, std::string body) { return answer(std::move(body)); });
+  api::serve(
+      handlers, recent_metrics_rpc,
+      [this](const api::RpcPeer&, const SampleExchange& request) { return answer(request); });
 }
 
 std::uint64_t Trends::unix_now() const {
@@ -80,11 +77,10 @@ Task<void> Trends::exchange_with_leader() {
   if (!done && done.error().code == ErrorCode::not_found) unsupported_term_ = leader.term;
 }
 
-Task<Result<std::string>> Trends::answer(std::string body) {
-  CONCLAVE_CO_TRY_ASSIGN(const auto request, api::decode_record<SampleExchange>(body));
-  const SampleExchange reply{.after = request.after, .servers = samples_.after(request.after)};
+SampleExchange Trends::answer(const SampleExchange& request) {
+  SampleExchange reply{.after = request.after, .servers = samples_.after(request.after)};
   samples_.add(request.servers, unix_now());
-  co_return api::encode_record(reply);
+  return reply;
 }
 
 Task<Result<void>> Trends::exchange(std::string address) {
@@ -99,9 +95,8 @@ Task<Result<void>> Trends::exchange(std::string address) {
     request.after = last->second - std::min(last->second, overlap_s);
   }
   request.servers = samples_.after(request.after);
-  CONCLAVE_CO_TRY_ASSIGN(const auto reply, co_await call_node<SampleExchange>(
-                                               &rpc_, address, api::RpcMethod::recent_metrics,
-                                               std::move(request), exchange_timeout));
+  CONCLAVE_CO_TRY_ASSIGN(const auto reply,
+                         co_await api::ask(rpc_, address, recent_metrics_rpc, request));
   samples_.add(reply.servers, unix_now());
   if (exchanged_term_ == term) exchanged_at_[address] = began;
   co_return Result<void>{};
@@ -118,10 +113,9 @@ Task<api::RecentMetrics> Trends::collect_on_main(std::vector<Server> servers) {
       .unix_time = (now - std::min(now, settling_s)) / sample_interval_s * sample_interval_s};
   std::erase_if(servers,
                 [this](const Server& one) { return equal_ignoring_case(one.name, node_name_); });
-  std::vector<Task<Result<void>>> calls;
-  calls.reserve(servers.size());
-  for (const Server& server : servers) calls.push_back(exchange(server.address));
-  const auto results = co_await run_together(&jobs_.loop(), "trends", std::move(calls));
+  const auto results =
+      co_await api::ask_all(jobs_.loop(), "trends", servers,
+                            [this](const Server& server) { return exchange(server.address); });
   for (std::size_t n = 0; n < servers.size(); ++n) {
     if (results[n]) continue;
     const Error& error = results[n].error();

@@ -41,7 +41,7 @@ class Trends {
 
  private:
   Task<JobResult> sample_and_exchange();
-  Task<Result<std::string>> answer(std::string body);
+  SampleExchange answer(const SampleExchange& request);
   Task<Result<void>> exchange(std::string address);
   Task<api::RecentMetrics> collect_on_main(std::vector<Server> servers);
   std::uint64_t unix_now() const;

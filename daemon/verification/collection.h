@@ -10,6 +10,7 @@
 #include <string>
 
 #include "api/model/field.h"
+#include "api/rpc/call.h"
 #include "base/core/duration.h"
 #include "base/core/result.h"
 #include "daemon/verification/digest.h"
@@ -70,5 +71,8 @@ class DigestWait {
   std::uint64_t progress_ = 0;
   std::uint64_t percent_ = 0;
 };
+
+inline constexpr api::RpcCall<DigestCall, DigestAnswer> replica_digest_rpc{
+    api::RpcMethod::replica_digest, api::RpcCaller::server, std::chrono::seconds(5)};
 
 }  // namespace conclave::daemon

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <utility>
 
-#include "api/model/record.h"
 #include "base/core/uuid.h"
 #include "base/core/version.h"
 #include "base/run/log.h"
@@ -56,10 +55,9 @@ Verifier::Verifier(Parts parts)
                                  .period = verifier_period,
                                  .run = [this](JobRun run) { return lead(run); }})) {
   parts_.replica.on_verification([this] { on_applied(); });
-  parts_.handlers.add(api::RpcMethod::replica_digest,
-                      [this](const api::RpcPeer& peer, std::string body) {
-                        return answer_call(peer.may_serve, std::move(body));
-                      });
+  api::serve(
+      parts_.handlers, replica_digest_rpc,
+      [this](const api::RpcPeer&, const Result<DigestCall>& call) { return answer_call(call); });
 }
 
 api::VerificationState Verifier::refresh() {
@@ -151,11 +149,9 @@ void Verifier::show(const api::VerificationState& state) {
       state.last->servers, api::replica_status::differs, &api::VerifiedServer::status)));
 }
 
-Task<Result<std::string>> Verifier::answer_call(bool may_serve, std::string body) {
-  if (!may_serve) co_return fail(ErrorCode::denied, "only servers may ask for a digest");
-  const Result<DigestCall> call = api::decode_record<DigestCall>(body);
-  if (!call) co_return fail(ErrorCode::bad_request, "the call cannot be decoded");
-  co_return api::encode_record(own_answer(call->number));
+Result<DigestAnswer> Verifier::answer_call(const Result<DigestCall>& call) {
+  if (!call) return fail(ErrorCode::bad_request, "the call cannot be decoded");
+  return own_answer(call->number);
 }
 
 DigestAnswer Verifier::own_answer(std::uint64_t number) {

@@ -64,7 +64,7 @@ class Verifier {
   Task<JobResult> report_damage();
   void limit_growth();
   void show(const api::VerificationState& state);
-  Task<Result<std::string>> answer_call(bool may_serve, std::string body);
+  Result<DigestAnswer> answer_call(const Result<DigestCall>& call);
   DigestAnswer own_answer(std::uint64_t number);
   // The leader (verifier_leader.cc).
   Task<JobResult> lead(JobRun run);

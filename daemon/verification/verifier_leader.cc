@@ -7,9 +7,7 @@
 #include <vector>
 
 #include "base/run/log.h"
-#include "base/run/run_together.h"
 #include "daemon/members/node_names.h"
-#include "daemon/replica/call_leader.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/state/verification.h"
 #include "daemon/verification/report.h"
@@ -24,7 +22,6 @@ namespace {
 constexpr Nanos verifier_warm_up = std::chrono::minutes(1);
 /// Writes wait during a transfer, so one that fails is not repeated at once.
 constexpr Nanos damaged_hand_over_pause = std::chrono::seconds(10);
-constexpr Nanos digest_call_timeout = std::chrono::seconds(5);
 /// The pause between two polls doubles from the first value to the second.
 constexpr Nanos digest_poll_min = std::chrono::milliseconds(10);
 constexpr Nanos digest_poll_max = std::chrono::milliseconds(500);
@@ -88,7 +85,7 @@ Task<JobResult> Verifier::conclude(JobRun run, std::uint64_t number) {
   std::map<std::string, DigestWait> waits;
   for (Nanos pause = digest_poll_min;; pause = std::min(2 * pause, digest_poll_max)) {
     std::vector<DigestWait*> asked;
-    std::vector<Task<Result<DigestAnswer>>> calls;
+    std::vector<raft::Server> pending;
     const raft::Configuration configuration = parts_.raft.configuration();
     for (const raft::Server& server : configuration.servers) {
       const std::string& id = server.id.value;
@@ -97,9 +94,11 @@ Task<JobResult> Verifier::conclude(JobRun run, std::uint64_t number) {
       }
       if (waits.at(id).is_over()) continue;
       asked.push_back(&waits.at(id));
-      calls.push_back(ask(server, number));
+      pending.push_back(server);
     }
-    auto answers = co_await run_together(&parts_.main, "digest", std::move(calls));
+    auto answers =
+        co_await api::ask_all(parts_.main, "digest", pending,
+                              [&](const raft::Server& server) { return ask(server, number); });
     std::uint64_t slowest = 100;
     for (std::size_t i = 0; i < asked.size(); ++i) {
       asked[i]->note(std::move(answers[i]), parts_.clock.boot_now());
@@ -124,9 +123,7 @@ Task<JobResult> Verifier::conclude(JobRun run, std::uint64_t number) {
 
 Task<Result<DigestAnswer>> Verifier::ask(raft::Server server, std::uint64_t number) {
   if (server.id.value == parts_.node_id) co_return own_answer(number);
-  co_return co_await call_node<DigestAnswer>(&parts_.rpc, server.address,
-                                             api::RpcMethod::replica_digest, DigestCall{number},
-                                             digest_call_timeout);
+  co_return co_await api::ask(parts_.rpc, server.address, replica_digest_rpc, {number});
 }
 
 }  // namespace conclave::daemon

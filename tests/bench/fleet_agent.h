@@ -68,7 +68,7 @@ class FleetAgent final : private agent::ServerCalls {
  private:
   class NoHandlers final : public api::RpcHandlers {
    public:
-    void add(api::RpcMethod, api::RpcHandler) override {}
+    void add(const api::RpcRow&, api::RpcHandler) override {}
   };
 
   // agent::ServerCalls, as in cli/agent/process.

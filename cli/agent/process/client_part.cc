@@ -133,7 +133,7 @@ ClientPart::ClientPart(const AgentConfig& config, const Identity& identity, Clus
   keyring_job_ = &jobs.add({.name = "keyring",
                             .period = daemon::KeyringChanges::exchange_period,
                             .run = [this](JobRun) { return fetch_keys(); }});
-  rpc_server_.add(api::exchange_keyring,
+  rpc_server_.add(api::exchange_keyring_rpc,
                   [this](api::RpcPeer, std::string body) -> Task<Result<std::string>> {
                     return answer_keyring(keyring_, std::move(body));
                   });
@@ -153,9 +153,9 @@ Result<void> ClientPart::start() {
 Task<JobResult> ClientPart::fetch_keys() {
   keys_due_at_ = clock_.boot_now() + daemon::KeyringChanges::exchange_period;
   if (!link_.is_connected()) co_return JobResult();
-  CONCLAVE_CO_TRY_ASSIGN(const auto record, co_await daemon::call_node<api::KeyringRecord>(
-                                                &rpc_client_, link_.server(), api::exchange_keyring,
-                                                keyring_->record(), exchange_timeout));
+  CONCLAVE_CO_TRY_ASSIGN(const auto record,
+                         co_await api::ask(rpc_client_, link_.server(), api::exchange_keyring_rpc,
+                                           keyring_->record(), exchange_timeout));
   const auto done = keyring_->adopt(record);
   if (done) co_return JobResult();
   log_error("agent", "cannot adopt the cluster's keyring: {}", done.error().message);
@@ -209,9 +209,7 @@ Task<Result<void>> ClientPart::greet(std::string address) {
 Task<Result<daemon::SecurityReply>> ClientPart::tell(std::string server,
                                                      daemon::SecurityCall call) {
   call.more = requested_names(config_);
-  return daemon::call_node<daemon::SecurityReply>(&rpc_client_, std::move(server),
-                                                  api::RpcMethod::tell_security, std::move(call),
-                                                  exchange_timeout);
+  return api::ask(rpc_client_, std::move(server), daemon::tell_security_rpc, call);
 }
 
 Task<Result<agent::ServerCalls::HoldState>> ClientPart::renew(std::string address) {

@@ -1,21 +1,17 @@
 #include "daemon/zookeeper/server/watch_reports.h"
 
 #include <algorithm>
-#include <chrono>
 #include <iterator>
 #include <tuple>
 #include <utility>
 
-#include "api/model/record.h"
 #include "base/run/run_on.h"
-#include "base/run/run_together.h"
 #include "daemon/zookeeper/server/port_group.h"
 #include "daemon/zookeeper/service/browsing.h"
 
 namespace conclave::daemon::zookeeper {
 namespace {
 
-constexpr Nanos report_timeout = std::chrono::seconds(3);
 constexpr std::size_t reported_bytes_max = 1 << 20;
 constexpr std::pair<WatchKind, const char*> watch_names[] = {{data_watch, "data"},
                                                              {child_watch, "children"},
@@ -65,8 +61,9 @@ WatchesReport merged(std::vector<WatchesReport> parts, std::uint64_t limit) {
 WatchReports::WatchReports(Loop& main, api::Rpc& rpc, api::RpcHandlers& handlers,
                            std::string own_name)
     : main_(main), rpc_(rpc), own_name_(std::move(own_name)) {
-  handlers.add(api::RpcMethod::zookeeper_watches,
-               [this](const api::RpcPeer&, std::string body) { return answer(std::move(body)); });
+  api::serve(handlers, zookeeper_watches_rpc, [this](const api::RpcPeer&, WatchQuery query) {
+    return own_watches(std::move(query));
+  });
 }
 
 Task<WatchesReport> WatchReports::own_watches(WatchQuery query) const {
@@ -78,17 +75,10 @@ Task<WatchesReport> WatchReports::own_watches(WatchQuery query) const {
   co_return merged(std::move(parts), query.limit);
 }
 
-Task<Result<std::string>> WatchReports::answer(std::string body) const {
-  CONCLAVE_CO_TRY_ASSIGN(const auto query, api::decode_record<WatchQuery>(body));
-  co_return api::encode_record(co_await own_watches(query));
-}
-
 Task<WatchesReport> WatchReports::ask(Server server, WatchQuery query) {
   if (server.name == own_name_) co_return co_await own_watches(query);
-  const auto reply = co_await rpc_.call(server.address, api::RpcMethod::zookeeper_watches,
-                                        api::encode_record(query), report_timeout);
-  const WatchesReport missing{.unreachable = {server.name}};
-  co_return reply ? api::decode_record<WatchesReport>(*reply).value_or(missing) : missing;
+  auto report = co_await api::ask(rpc_, server.address, zookeeper_watches_rpc, query);
+  co_return std::move(report).value_or(WatchesReport{.unreachable = {server.name}});
 }
 
 Task<WatchesReport> WatchReports::collect(std::vector<Server> servers, WatchQuery query) {
@@ -96,9 +86,8 @@ Task<WatchesReport> WatchReports::collect(std::vector<Server> servers, WatchQuer
 }
 
 Task<WatchesReport> WatchReports::collect_on_main(std::vector<Server> servers, WatchQuery query) {
-  std::vector<Task<WatchesReport>> questions;
-  for (Server& server : servers) questions.push_back(ask(std::move(server), query));
-  std::vector<WatchesReport> parts = co_await run_together(&main_, "watches", std::move(questions));
+  auto parts = co_await api::ask_all(main_, "watches", servers,
+                                     [&](const Server& server) { return ask(server, query); });
   co_return merged(std::move(parts), query.limit);
 }
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "api/model/field.h"
-#include "api/rpc/rpc.h"
+#include "api/rpc/call.h"
 #include "api/zookeeper/reports.h"
 
 namespace conclave::daemon::zookeeper {
@@ -16,7 +16,6 @@ using api::zookeeper::WatchesReport;
 
 class PortGroup;
 
-/// The body of RpcMethod::zookeeper_watches. The answer is a WatchesReport.
 struct WatchQuery {
   std::uint64_t session = 0;  ///< 0 = all.
   std::string prefix = {};
@@ -28,6 +27,9 @@ struct WatchQuery {
                            api::field(3, "Limit", &WatchQuery::limit)};
   }
 };
+
+inline constexpr api::RpcCall<WatchQuery, WatchesReport> zookeeper_watches_rpc{
+    api::RpcMethod::zookeeper_watches, api::RpcCaller::server, std::chrono::seconds(3)};
 
 class WatchReports {
  public:
@@ -46,7 +48,6 @@ class WatchReports {
 
  private:
   Task<WatchesReport> own_watches(WatchQuery query) const;
-  Task<Result<std::string>> answer(std::string body) const;
   Task<WatchesReport> ask(Server server, WatchQuery query);
   Task<WatchesReport> collect_on_main(std::vector<Server> servers, WatchQuery query);
 

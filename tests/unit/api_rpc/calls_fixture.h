@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "api/rpc/forwarded.h"
 #include "api/rpc/rpc_client.h"
 #include "api/rpc/rpc_server.h"
 #include "base/net/listener.h"
@@ -88,13 +89,13 @@ class Calls : public testing::Test {
     server = std::make_unique<RpcServer>(
         loop, options, [this] { return server_self; },
         [this](const RpcIdentity& other) { met_by_server.push_back(other.name); }, metrics);
-    server->add(RpcMethod::propose, [](RpcPeer peer, std::string body) {
-      return echo(std::move(peer), std::move(body));
-    });
-    server->add(RpcMethod::introduce, [this](const RpcPeer&, std::string body) {
-      return Gate::pass(&gate, std::move(body));
-    });
-    if (on_http) server->add_lasting(RpcMethod::http, on_http);
+    server->add(
+        {RpcMethod::propose, RpcCaller::server, computed_timeout},
+        [](RpcPeer peer, std::string body) { return echo(std::move(peer), std::move(body)); });
+    server->add(
+        {RpcMethod::introduce, RpcCaller::any_node, computed_timeout},
+        [this](const RpcPeer&, std::string body) { return Gate::pass(&gate, std::move(body)); });
+    if (on_http) server->add_lasting(http_rpc, on_http);
     listener = std::make_unique<Listener>(
         loop, ListenerLimits{.hello_timeout_ms = 120'000}, server_keys,
         [this](std::shared_ptr<FramedStream> stream, const Hello& hello) {

@@ -52,7 +52,10 @@ TEST_F(Calls, for_servers_are_denied_to_an_agent) {
   start();
   gate.open();
   EXPECT_EQ(call("hello", RpcMethod::introduce), "hello");
-  for (const RpcMethod method : {RpcMethod::propose, RpcMethod::report_checks, repeat_probe}) {
+  server->add({RpcMethod::report_checks, RpcCaller::server, computed_timeout}, echo);
+  server->add_lasting({RpcMethod::repeat_probe, RpcCaller::server, computed_timeout}, nullptr);
+  for (const RpcMethod method :
+       {RpcMethod::propose, RpcMethod::report_checks, RpcMethod::repeat_probe}) {
     EXPECT_EQ(call("", method),
               fail(ErrorCode::denied, "the caller's certificate is not a server certificate"));
   }
@@ -238,7 +241,7 @@ TEST_F(Calls, of_an_agent_are_read_on_a_branch_and_relayed_to_the_main_loop) {
   start();
   Loop front("front");
   RpcServer branch(front, *server, metrics);
-  branch.add_lasting(RpcMethod::http, [](const RpcPeer&, std::string body, const auto&) {
+  branch.add_lasting(http_rpc, [](const RpcPeer&, std::string body, const auto&) {
     return [](std::string asked) -> Task<Result<RpcReply>> {
       co_return RpcReply("branch: " + asked);
     }(std::move(body));

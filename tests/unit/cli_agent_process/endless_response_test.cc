@@ -14,6 +14,7 @@
 #include "agent/http/forward.h"
 #include "api/http/server.h"
 #include "api/rest/respond.h"
+#include "api/rpc/forwarded.h"
 #include "api/rpc/rpc_client.h"
 #include "api/rpc/rpc_frame.h"
 #include "api/rpc/rpc_server.h"
@@ -155,13 +156,12 @@ struct Server {
                 }});
     rpc = std::make_unique<api::RpcServer>(
         main, patient_rpc, [name] { return node(name, true); }, nullptr, metrics);
-    rpc->add_lasting(api::RpcMethod::http, daemon::forwarded_handler(
-                                               main, replica,
-                                               [this](api::Request request, const auto& end) {
-                                                 return upstream.call_until(std::move(request),
-                                                                            end);
-                                               },
-                                               writes));
+    rpc->add_lasting(api::http_rpc, daemon::forwarded_handler(
+                                        main, replica,
+                                        [this](api::Request request, const auto& end) {
+                                          return upstream.call_until(std::move(request), end);
+                                        },
+                                        writes));
     listener = std::make_unique<Listener>(
         main, ListenerLimits{.hello_timeout_ms = 120'000}, nullptr,
         [this](std::shared_ptr<FramedStream> stream, const Hello& hello) {

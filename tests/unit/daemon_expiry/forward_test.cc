@@ -23,8 +23,8 @@ struct FakeClock final : Clock {
 /// The way from the follower to the leader.
 class Way : public api::Rpc, public api::RpcHandlers {
  public:
-  void add(api::RpcMethod method, api::RpcHandler added) override {
-    EXPECT_EQ(method, api::RpcMethod::renew_session);
+  void add(const api::RpcRow& row, api::RpcHandler added) override {
+    EXPECT_EQ(row.method, api::RpcMethod::renew_session);
     handler = std::move(added);
   }
   Task<Result<std::string>> call(std::string address, api::RpcMethod, std::string body,

@@ -91,7 +91,7 @@ TEST_F(AclReconcilerTest, a_new_server_gets_the_seal_keys_without_access_control
 TEST_F(AclReconcilerTest, waits_for_a_server_without_acl_support) {
   start_three();
   // The first server enables access control while the third runs an earlier version.
-  node(3).handlers.erase(exchange_seal);
+  node(3).handlers.erase(api::RpcMethod::exchange_seal);
   TestNode& leader = restart(node(1), closed(1));
   elect(*leader.shared, leader.id());
   run(seconds(5));

@@ -4,7 +4,6 @@
 
 #include "base/core/rng.h"
 #include "daemon/members/quorum/dead_servers.h"
-#include "daemon/members/quorum/supported_level.h"
 #include "tests/unit/daemon_members/test_cluster.h"
 
 namespace conclave::daemon::convergence {
@@ -77,7 +76,7 @@ TEST_F(Convergence, a_server_that_has_missed_the_upgrade_is_told_so) {
   cut_off(node(3));
   pass_in_rounds(70s);
   ASSERT_TRUE(finish(node(1).propose({.body = SetFeatureLevel{supported_feature_level}})));
-  node(3).handlers.erase(ask_supported_level);
+  node(3).handlers.erase(api::RpcMethod::ask_supported_level);
   node(3).up = true;
   run(5s);
   EXPECT_FALSE(in_configuration(node(3)));

@@ -40,7 +40,7 @@ class Others final : public api::Rpc {
  public:
   Task<Result<std::string>> call(std::string address, api::RpcMethod method, std::string body,
                                  Nanos) override {
-    EXPECT_EQ(method, exchange_seal);
+    EXPECT_EQ(method, api::RpcMethod::exchange_seal);
     const auto reply = answer_seal_exchange(address == "c" ? last_seal : second_seal, body);
     const std::uint64_t level = address == "c" ? level_of_last : supported_feature_level;
     if (level == 0) co_return fail(ErrorCode::not_found, "method 14 is not supported here");

@@ -114,14 +114,14 @@ TEST_F(KeyringTest, a_key_is_exchanged_on_all_servers) {
 
 TEST_F(KeyringTest, who_was_away_learns_of_the_key_and_holds_up_its_use_until_then) {
   start_three();
-  const auto away = std::move(nodes[2]->handlers[api::exchange_keyring]);
-  nodes[2]->handlers.erase(api::exchange_keyring);
+  const auto away = std::move(nodes[2]->handlers[api::RpcMethod::exchange_keyring]);
+  nodes[2]->handlers.erase(api::RpcMethod::exchange_keyring);
   EXPECT_EQ(told(finish(changes[1]->install_key(new_key))),
             "2/3 nodes reported success: offline servers get the key when they return");
   EXPECT_TRUE(told(finish(changes[1]->use_key(new_key))).starts_with("2/3 nodes"));
   EXPECT_EQ(finish(changes[1]->list_keys()).messages.size(), 1u);
   EXPECT_EQ(keys(3), (std::vector{old_key}));
-  nodes[2]->handlers[api::exchange_keyring] = away;
+  nodes[2]->handlers[api::RpcMethod::exchange_keyring] = away;
   run(KeyringChanges::exchange_period);
   EXPECT_EQ(keys(3), (std::vector{old_key, new_key})) << "it asks the leader by itself";
   EXPECT_EQ(told(finish(changes[1]->use_key(new_key))), "");

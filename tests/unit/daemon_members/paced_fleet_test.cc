@@ -89,7 +89,8 @@ class PacedFleet : public MembershipTest, public testing::WithParamInterface<std
   /// Now and then the next renewal is lost, which a lease must tolerate.
   void renew(Agent& agent) {
     const LeaseRenewal renewal{.id = agent.card.node.id, .name = agent.card.node.node};
-    agent.told = api::decode_record<LeaseReply>(call(agent, api::renew_node, renewal)).value();
+    agent.told =
+        api::decode_record<LeaseReply>(call(agent, api::RpcMethod::renew_node, renewal)).value();
     if (agent.is_old || !is_level_raised) {
       EXPECT_EQ(agent.told.lease + agent.told.renew_in, 0s);
     }

@@ -159,7 +159,7 @@ TEST_F(SecurityTest, a_name_is_certified_for_its_owner_only) {
   ASSERT_FALSE(refused);
   EXPECT_TRUE(refused.error().message.contains("the name n1 belongs to node"));
   const api::RpcPeer peer{.node_id = "other", .name = "agent", .address = {}};
-  EXPECT_FALSE(finish(security(1).on_tell(peer, api::encode_record(call))));
+  EXPECT_FALSE(finish(security(1).on_tell(peer, call)));
 }
 
 TEST_F(SecurityTest, certified_nodes_act_only_for_themselves) {
@@ -241,7 +241,8 @@ TEST_F(SecurityTest, renewal_announces_updates_only_to_nodes_that_have_reported)
   const auto renew = [&](const std::string& id) {
     const api::RpcPeer peer{.node_id = id, .name = "agent", .address = {}};
     const LeaseRenewal renewal{.id = id, .name = "agent"};
-    return finish(node(1).handlers[api::renew_node](peer, api::encode_record(renewal))).value();
+    return finish(node(1).handlers[api::RpcMethod::renew_node](peer, api::encode_record(renewal)))
+        .value();
   };
   const std::string earlier = renew("an earlier agent");
   LeaseReply reply = api::decode_record<LeaseReply>(earlier).value();

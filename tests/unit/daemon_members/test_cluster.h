@@ -57,8 +57,8 @@ class TestNode final : public api::Rpc,
   // api::Rpc, api::RpcHandlers
   Task<Result<std::string>> call(std::string address, api::RpcMethod method, std::string body,
                                  Nanos timeout) override;
-  void add(api::RpcMethod method, api::RpcHandler handler) override {
-    handlers[method] = std::move(handler);
+  void add(const api::RpcRow& row, api::RpcHandler handler) override {
+    handlers[row.method] = std::move(handler);
   }
   // Replica
   Task<Result<Outcome>> propose(Command command) override;

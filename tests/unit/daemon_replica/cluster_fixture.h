@@ -22,8 +22,8 @@ class ReplicaClusterTest;
 class MemoryCalls : public api::LastingRpc, public api::RpcHandlers {
  public:
   MemoryCalls(ReplicaClusterTest& test, std::string from) : test_(test), from_(std::move(from)) {}
-  void add(api::RpcMethod method, api::RpcHandler handler) override {
-    handlers_[method] = std::move(handler);
+  void add(const api::RpcRow& row, api::RpcHandler handler) override {
+    handlers_[row.method] = std::move(handler);
   }
   Task<Result<std::string>> call(std::string address, api::RpcMethod method, std::string body,
                                  Nanos timeout) override;

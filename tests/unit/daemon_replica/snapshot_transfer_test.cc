@@ -33,8 +33,8 @@ class Network {
       }
       co_return co_await handler->second({}, std::move(body));
     }
-    void add(api::RpcMethod method, api::RpcHandler handler) override {
-      network_.handlers_[{address_, method}] = std::move(handler);
+    void add(const api::RpcRow& row, api::RpcHandler handler) override {
+      network_.handlers_[{address_, row.method}] = std::move(handler);
     }
 
    private:

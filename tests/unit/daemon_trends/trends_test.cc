@@ -23,7 +23,7 @@ class TrendsTest : public testing::Test, public Clock, public api::Rpc {
         : replica(test.loop),
           jobs(test.loop, test, metrics),
           trends(jobs, replica, test, *this, name) {}
-    void add(api::RpcMethod, api::RpcHandler added) override { handler = std::move(added); }
+    void add(const api::RpcRow&, api::RpcHandler added) override { handler = std::move(added); }
 
     api::RpcHandler handler;  ///< Empty: release 0.2.0.
     Metrics metrics;

@@ -5,7 +5,6 @@
 #include <set>
 #include <utility>
 
-#include "api/model/record.h"
 #include "api/rpc/rpc_client.h"
 #include "base/core/host_port.h"
 #include "base/core/text.h"
@@ -45,9 +44,8 @@ class Probe {
 
   /// Only a leader answers the probe, and it may be a server that this one has not heard of.
   Task<void> add_servers_known_at(std::string address) {
-    const auto reply = co_await rpc_.call(std::move(address), api::list_members, {}, answer_max);
-    if (!reply) co_return;
-    auto list = api::decode_record<daemon::MemberList>(*reply);
+    auto list =
+        co_await api::ask(rpc_, std::move(address), daemon::list_members_rpc, {}, answer_max);
     if (!list) co_return;
     for (api::Member& member : list->members) {
       const bool is_alive = member.status == std::to_underlying(api::MemberStatus::alive);
@@ -58,12 +56,12 @@ class Probe {
   }
 
   Task<void> probe(std::string address) {
-    const std::string request = api::encode_record(daemon::ReadIndexCall{.consistent = true});
+    const daemon::ReadIndexCall request{.consistent = true};
     std::string last_error;
     Nanos next_listing{};
     while (true) {
       const auto answer =
-          co_await rpc_.call(address, api::RpcMethod::read_index, request, answer_max);
+          co_await api::ask_undecoded(rpc_, address, daemon::read_index_rpc, request, answer_max);
       if (answer) break;
       if (std::exchange(last_error, answer.error().message) != answer.error().message) {
         log_warn("server", "{}: {}", address, last_error);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/locks/remote_locks.h"
+#include "api/rpc/forwarded.h"
 #include "base/run/loop_thread.h"
 #include "base/run/random.h"
 #include "base/run/run_on.h"
@@ -75,7 +76,7 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
   daemon::add_federation_routes(upstream_router_, context_);
   if (own_loop_) {
     agents_.emplace(loop_, shared.rpc_server, shared.metrics);
-    agents_->add_lasting(api::RpcMethod::http, forwarded_handler(loop_, shared));
+    agents_->add_lasting(api::http_rpc, forwarded_handler(loop_, shared));
   }
   if (shared.has_grpc_port) {
     const auto state = [replica = &shared.replica] {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/codec/writer.h"
+#include "api/rpc/forwarded.h"
 #include "base/core/assert.h"
 #include "base/run/log.h"
 #include "base/run/loop_thread.h"
@@ -243,7 +244,7 @@ void ServerRole::build_fronts(RoleParts& parts) {
   federation.parts().replication_token = [tokens = &tokens_] {
     return tokens->secret_for(agent::TokenUse::replication);
   };
-  server_->rpc_server().add_lasting(api::RpcMethod::http, first.forwarded_handler(main_, shared));
+  server_->rpc_server().add_lasting(api::http_rpc, first.forwarded_handler(main_, shared));
 }
 
 void ServerRole::build_zookeeper_port(const RoleParts& parts) {
