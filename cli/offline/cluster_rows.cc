@@ -14,7 +14,7 @@
 #include "base/core/utc.h"
 #include "cli/offline/backup_state.h"
 #include "daemon/snapshot/access_rows.h"
-#include "daemon/state/restore/policy.h"
+#include "daemon/tables/registry.h"
 
 namespace conclave::cli {
 namespace {
@@ -28,9 +28,7 @@ constexpr std::pair<Table, std::string_view> counted_tables[] = {
 
 Table table_with(std::string_view key) { return static_cast<Table>(key.front()); }
 
-bool is_about_access(Table table) {
-  return table == Table::meta || daemon::policy_of(table).content == daemon::TableContent::access;
-}
+bool is_about_access(Table table) { return table == Table::meta || daemon::holds_access(table); }
 
 std::string describe_counts(const std::map<Table, std::uint64_t>& counts) {
   std::vector<std::string> parts;

@@ -93,6 +93,7 @@ class RowDecoder {
  public:
   Result<std::string> json(std::string_view key, std::string_view row) {
     using daemon::Table;
+    using daemon::Tombstone;
     switch (static_cast<Table>(key.front())) {
       case Table::kv:
         return key_json(row);
@@ -100,40 +101,29 @@ class RowDecoder {
         return node_json(row);
       case Table::services:
         return service_json(key, row);
-      case Table::checks:
-        return row_json<api::HealthCheck>(row);
       case Table::check_definitions:
         return definition_json(row);
-      case Table::sessions:
-        return row_json<api::Session>(row);
-      case Table::queries:
-        return row_json<api::PreparedQuery>(row);
-      case Table::tombstones:
-        return row_json<daemon::Tombstone>(row);
-      case Table::coordinates:
-        return row_json<api::NodeCoordinate>(row);
-      case Table::events:
-        return row_json<api::UserEvent>(row);
-      case Table::autopilot:
-        return row_json<api::AutopilotConfig>(row);
-      case Table::acl_tokens:
-        return row_json<api::AclToken>(row);
-      case Table::acl_policies:
-        return row_json<api::AclPolicy>(row);
-      case Table::acl_roles:
-        return row_json<api::AclRole>(row);
-      case Table::acl_auth_methods:
-        return row_json<api::AclAuthMethod>(row);
-      case Table::acl_binding_rules:
-        return row_json<api::AclBindingRule>(row);
       case Table::etcd_log:
         return etcd_version_json(key, row);
       case Table::consul_records:
         return kept_record_json(row);
-      default:
-        return api::to_json(
-            api::StringMap{{"Key", encode_base64(key)}, {"Row", encode_base64(row)}});
+// The column `decode` supplies the other cases, so a missing `custom` case does not compile.
+#define CONCLAVE_DECODE_custom(name, Row)
+#define CONCLAVE_DECODE_json(name, Row) \
+  case Table::name:                     \
+    return row_json<Row>(row);
+#define CONCLAVE_DECODE_raw(name, Row) \
+  case Table::name:                    \
+    break;
+#define CONCLAVE_DECODE(tag, name, type, Row, restore, decode, ...) \
+  CONCLAVE_DECODE_##decode(name, Row)
+        CONCLAVE_TABLES(CONCLAVE_DECODE)
+#undef CONCLAVE_DECODE
+#undef CONCLAVE_DECODE_raw
+#undef CONCLAVE_DECODE_json
+#undef CONCLAVE_DECODE_custom
     }
+    return api::to_json(api::StringMap{{"Key", encode_base64(key)}, {"Row", encode_base64(row)}});
   }
 
  private:

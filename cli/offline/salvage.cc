@@ -28,6 +28,7 @@
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/prepared_queries.h"
 #include "daemon/tables/queues.h"
+#include "daemon/tables/registry.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/services.h"
 #include "daemon/tables/sessions.h"
@@ -107,6 +108,7 @@ constexpr Reference references[] = {
     {Table::etcd_keys, targets_of<etcd::KeyHead>},
     {Table::etcd_leased_keys, targets_of<etcd::LeasedKey>},
 };
+static_assert(covers_tables(references, &TableInfo::salvage, AtSalvage::dependent));
 
 Keys erase_rows_if(Rows& rows, Table table, FunctionRef<bool(std::string_view row)> is_unwanted) {
   Keys keys;

@@ -5,15 +5,13 @@
 
 #include "daemon/snapshot/snapshot_output.h"
 #include "daemon/snapshot/snapshot_reader.h"
-#include "daemon/state/restore/policy.h"
 #include "daemon/tables/key.h"
+#include "daemon/tables/registry.h"
 
 namespace conclave::daemon {
 namespace {
 
-bool is_access_table(Table table) {
-  return table == Table::meta || policy_of(table).content == TableContent::access;
-}
+bool is_access_table(Table table) { return table == Table::meta || holds_access(table); }
 
 }  // namespace
 

@@ -1,25 +1,18 @@
 #include "daemon/snapshot/backup_rows.h"
 
 #include <algorithm>
-#include <array>
 
 #include "daemon/command/command.h"
 #include "daemon/store/row_frame.h"
 #include "daemon/tables/etcd/auth.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/meta.h"
+#include "daemon/tables/registry.h"
 #include "daemon/tables/requests.h"
 #include "daemon/tables/row.h"
 
 namespace conclave::daemon {
 namespace {
-
-constexpr std::array left_out_tables = {
-    Table::versions_summary, Table::history_floor,     Table::changes,
-    Table::key_versions,     Table::retained_prefixes, Table::retained_changes,
-    Table::catalog_versions, Table::connection_leases, Table::backup,
-    Table::verification};
-constexpr std::array changed_tables = {Table::meta, Table::requests, Table::etcd_auth};
 
 std::string meta_without_history(std::string_view row) {
   auto meta = decode_row<Meta>(row);
@@ -48,20 +41,29 @@ std::string request_without_values(std::string_view row) {
   return api::encode_record(request);
 }
 
+struct EditedTable {
+  Table table;
+  std::string (*edit)(std::string_view row);
+};
+
+constexpr EditedTable edited_tables[] = {{Table::meta, meta_without_history},
+                                         {Table::etcd_auth, auth_without_token_key},
+                                         {Table::requests, request_without_values}};
+static_assert(covers_tables(edited_tables, &TableInfo::backup, AtBackup::edited));
+
 }  // namespace
 
 bool is_backed_up(std::string_view key) {
-  return std::ranges::count(left_out_tables, static_cast<Table>(key.front())) == 0;
+  const TableInfo* info = table_of(key);
+  return info == nullptr || info->backup != AtBackup::omitted;
 }
 
 std::optional<std::string_view> backup_row(std::string_view key, std::string_view row,
                                            std::string& changed) {
-  const auto table = static_cast<Table>(key.front());
-  if (!is_backed_up(key)) return std::nullopt;
-  if (std::ranges::count(changed_tables, table) == 0) return row;
-  changed = table == Table::meta       ? meta_without_history(row)
-            : table == Table::requests ? request_without_values(row)
-                                       : auth_without_token_key(row);
+  const TableInfo* info = table_of(key);
+  if (info == nullptr || info->backup == AtBackup::copied) return row;
+  if (info->backup == AtBackup::omitted) return std::nullopt;
+  changed = std::ranges::find(edited_tables, info->table, &EditedTable::table)->edit(row);
   return changed;
 }
 
@@ -76,10 +78,10 @@ void count_as_backup(GenerationStore::Frozen& state) {
     }
     return true;
   };
-  for (const Table table : left_out_tables)
-    state.snapshot.rows().scan_prefix(table_key(table), recount);
-  for (const Table table : changed_tables)
-    state.snapshot.rows().scan_prefix(table_key(table), recount);
+  for (const TableInfo& info : tables) {
+    if (info.backup != AtBackup::copied)
+      state.snapshot.rows().scan_prefix(table_key(info.table), recount);
+  }
 }
 
 }  // namespace conclave::daemon

@@ -10,9 +10,9 @@
 #include "base/run/file.h"
 #include "daemon/snapshot/snapshot_files.h"
 #include "daemon/snapshot/snapshot_reader.h"
-#include "daemon/state/restore/policy.h"
 #include "daemon/tables/etcd/keyspace.h"
 #include "daemon/tables/key.h"
+#include "daemon/tables/registry.h"
 
 namespace conclave::daemon {
 namespace {
@@ -32,7 +32,7 @@ class RowsBeyondConsul final : public RowSource {
       return false;
     };
     for (; table_ < std::size(tables); ++table_) {
-      if (!reaches_beyond_consul(tables[table_].table)) continue;
+      if (tables[table_].keyspace == TableKeyspace::kv) continue;
       const std::string prefix = table_key(tables[table_].table);
       state_.rows().scan_prefix_from(prefix, std::string(std::max(prefix, key_)), take);
       if (is_found) break;

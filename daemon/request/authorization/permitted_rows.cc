@@ -245,8 +245,8 @@ struct RowRules {
 bool PermittedRows::may_see(std::string_view key, std::string_view row) const {
   const RowRules rules{*this, key};
   switch (static_cast<Table>(key.front())) {
-#define CONCLAVE_MAY_SEE(tag, name, type, count, restore, row_type) \
-  case Table::name:                                                 \
+#define CONCLAVE_MAY_SEE(tag, name, type, row_type, ...) \
+  case Table::name:                                      \
     return rules.may_see(Stored<row_type>(row));
     CONCLAVE_TABLES(CONCLAVE_MAY_SEE)
 #undef CONCLAVE_MAY_SEE

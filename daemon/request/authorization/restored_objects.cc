@@ -9,10 +9,10 @@
 #include "api/model/acl.h"
 #include "base/core/text.h"
 #include "daemon/request/authorization/restored_access.h"
-#include "daemon/state/restore/policy.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/etcd/auth.h"
 #include "daemon/tables/key.h"
+#include "daemon/tables/registry.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/zookeeper/clients.h"
 
@@ -64,7 +64,7 @@ constexpr AccessObjects access_objects[] = {
 
 // etcd_auth is the switch, which a restore never turns off.
 static_assert(std::ranges::all_of(tables, [](const TableInfo& info) {
-  return policy_of(info.table).content != TableContent::access || info.type == "Index" ||
+  return info.content != TableContent::access || info.type == "Index" ||
          info.table == Table::etcd_auth ||
          std::ranges::count(access_objects, info.table, &AccessObjects::table) == 1;
 }));
@@ -95,9 +95,8 @@ void restore_protocol_access(const MemoryRows& snapshot, const MemoryRows& prese
         "roles.");
   }
   for (const TableInfo& info : tables) {
-    const TablePolicy policy = policy_of(info.table);
-    if (policy.content != TableContent::access || policy.keyspace == api::KeyspaceId::kv) continue;
-    const bool stays = is_consul_format || (would_open && policy.keyspace == api::KeyspaceId::etcd);
+    if (info.content != TableContent::access || info.keyspace == TableKeyspace::kv) continue;
+    const bool stays = is_consul_format || (would_open && info.keyspace == TableKeyspace::etcd);
     replace_table(info.table, stays ? present : snapshot, restored);
   }
 }

@@ -21,7 +21,6 @@
 #include "api/model/verification.h"
 #include "base/core/text.h"
 #include "daemon/command/command.h"
-#include "daemon/state/restore/policy.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/changes.h"
@@ -43,6 +42,7 @@
 #include "daemon/tables/once.h"
 #include "daemon/tables/prepared_queries.h"
 #include "daemon/tables/queues.h"
+#include "daemon/tables/registry.h"
 #include "daemon/tables/requests.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/services.h"
@@ -149,6 +149,24 @@ LockRequest revoked(LockRequest lock_request, std::uint64_t before_ms, std::uint
   return lock_request;
 }
 
+bool is_znode_deadline(std::string_view row) { return !decode_row<Deadline>(row).znode.empty(); }
+
+/// A job that ends ZooKeeper sessions removes nothing else.
+bool ends_zookeeper_sessions(std::string_view row) {
+  return std::ranges::all_of(decode_row<JobRow>(row).removals, [](const Removal& removal) {
+    return removal.kind == RemovalKind::ephemeral_nodes;
+  });
+}
+
+struct MixedTable {
+  Table table;
+  bool (*is_beyond_consul)(std::string_view row);
+};
+
+constexpr MixedTable mixed_tables[] = {{Table::jobs, ends_zookeeper_sessions},
+                                       {Table::deadlines, is_znode_deadline}};
+static_assert(covers_tables(mixed_tables, &TableInfo::keyspace, TableKeyspace::mixed));
+
 }  // namespace
 
 RestoreBasis restore_basis(const ReadRows& present, std::uint64_t cluster_time_ms,
@@ -203,6 +221,13 @@ std::string empty_etcd_summary(const RestoreBasis& basis, std::uint64_t revision
   etcd::Summary summary;
   Stamp{basis, revision}(summary);
   return api::encode_record(summary);
+}
+
+bool is_beyond_consul(std::string_view key, std::string_view row) {
+  const TableInfo* info = table_of(key);
+  if (info == nullptr) return false;
+  if (info->keyspace != TableKeyspace::mixed) return info->keyspace != TableKeyspace::kv;
+  return std::ranges::find(mixed_tables, info->table, &MixedTable::table)->is_beyond_consul(row);
 }
 
 Restamping::Restored Restamping::row(std::string_view key, std::string_view row) {
@@ -287,8 +312,8 @@ Restamping::Restored Restamping::stamp(std::string_view key, std::string_view ro
     return fail(ErrorCode::corrupt, "it is not the first row of a state");
   }
   switch (table) {
-#define CONCLAVE_RESTORE(tag, name, type, count, restore, row_type) \
-  case Table::name:                                                 \
+#define CONCLAVE_RESTORE(tag, name, type, row_type, restore, ...) \
+  case Table::name:                                               \
     return restore<row_type>(row);
     CONCLAVE_TABLES(CONCLAVE_RESTORE)
 #undef CONCLAVE_RESTORE

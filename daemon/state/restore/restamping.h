@@ -64,6 +64,10 @@ RowList revoked_locks(const RestoreBasis& basis, std::uint64_t now_ms, std::uint
 /// back.
 std::string empty_etcd_summary(const RestoreBasis& basis, std::uint64_t revision);
 
+/// Whether the row belongs to the etcd keyspace or the ZooKeeper tree. Such a row stays when a file
+/// in Consul's format is restored.
+bool is_beyond_consul(std::string_view key, std::string_view row);
+
 /// Takes a snapshot's rows in ascending order of their keys, the first of which is Meta.
 class Restamping {
  public:

@@ -221,9 +221,18 @@ JobId UnfinishedRemovals::job_of_dependent(std::string_view key, std::string_vie
     case Table::changes:
     case Table::retained_changes:
       return job_of_change(key, row);
-    default:
-      return 0;
+// The column `removal` supplies the other cases, so a missing `guarded` case does not compile.
+#define CONCLAVE_REMOVAL_guarded(name)
+#define CONCLAVE_REMOVAL_direct(name) case Table::name:
+#define CONCLAVE_REMOVAL(tag, name, type, row_type, restore, decode, removal, ...) \
+  CONCLAVE_REMOVAL_##removal(name)
+      CONCLAVE_TABLES(CONCLAVE_REMOVAL)
+#undef CONCLAVE_REMOVAL
+#undef CONCLAVE_REMOVAL_direct
+#undef CONCLAVE_REMOVAL_guarded
+      break;
   }
+  return 0;
 }
 
 JobId UnfinishedRemovals::job_of_tree(const KvView& entry) const {
