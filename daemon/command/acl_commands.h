@@ -52,8 +52,8 @@ inline constexpr std::size_t acl_objects_max = 256;
 struct WriteAcl {
   static constexpr std::uint32_t record_tag = 20;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = access_control_level;
-  bool adds_to_state() const { return !objects.empty(); }
+  static constexpr std::uint64_t feature_level() { return access_control_level; }
+  SpaceClass space_class() const { return data_if(!objects.empty()); }
 
   std::vector<api::AclObject> objects;
   std::vector<AclRemoval> removed;
@@ -78,8 +78,10 @@ struct WriteAcl {
 struct SetSecurity {
   static constexpr std::uint32_t record_tag = 21;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = access_control_level;
-  bool adds_to_state() const { return false; }
+  std::uint64_t feature_level() const {
+    return security.rotated_at != 0 ? release_0_3_level : access_control_level;
+  }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   api::ClusterSecurity security;
 

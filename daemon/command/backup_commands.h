@@ -16,9 +16,12 @@ namespace conclave::daemon {
 /// requests a snapshot, and Outcome::done is false if backups are off.
 struct ChangeBackups {
   static constexpr std::uint32_t record_tag = 40;
-  static constexpr std::uint64_t feature_level = release_0_3_level;
   static constexpr CommandMetrics metrics = {};
-  bool adds_to_state() const { return false; }
+  std::uint64_t feature_level() const {
+    const bool is_newer = tested || resumes || (made && !made->windows.empty());
+    return is_newer ? restore_rules_level : release_0_3_level;
+  }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::optional<api::BackupSchedule> schedule = {};
   std::optional<api::BackupSummary> made = {};

@@ -39,7 +39,9 @@ struct Register {
   static constexpr CommandMetrics metrics = {
       .decided = {"consul.catalog.register", "Time to register in the catalog"},
       .applied = {"consul.fsm.register", "Time of a registration in the state machine"}};
-  bool adds_to_state() const { return true; }
+  std::uint64_t feature_level() const;
+  /// A small one counts as `reserved`, and the change of a check's status as `health`.
+  static constexpr SpaceClass space_class() { return SpaceClass::data; }
 
   api::Node node;
   bool skip_node_update = false;
@@ -64,7 +66,8 @@ struct Deregister {
   static constexpr CommandMetrics metrics = {
       .decided = {"consul.catalog.deregister", "Time to deregister from the catalog"},
       .applied = {"consul.fsm.deregister", "Time of a deregistration in the state machine"}};
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return first_feature_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::string node;
   std::string service_id;
@@ -106,9 +109,9 @@ inline constexpr std::size_t check_reports_max = 128;
 /// Outcome::done is false if some reports must be proposed again.
 struct ReportChecks {
   static constexpr std::uint32_t record_tag = 42;
-  static constexpr std::uint64_t feature_level = discovery_level;
   static constexpr CommandMetrics metrics = {};
-  bool adds_to_state() const { return true; }
+  static constexpr std::uint64_t feature_level() { return discovery_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::health; }
 
   std::vector<CheckReport> reports;
 
@@ -126,7 +129,8 @@ inline constexpr std::size_t coordinate_updates_max = 640;
 struct UpdateCoordinates {
   static constexpr std::uint32_t record_tag = 18;
   static constexpr CommandMetrics metrics = {};
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return first_feature_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::vector<api::NodeCoordinate> updates;
 
@@ -144,7 +148,9 @@ inline constexpr CommandMetrics session_metrics = {
 struct SessionCreate {
   static constexpr std::uint32_t record_tag = 3;
   static constexpr CommandMetrics metrics = session_metrics;
-  bool adds_to_state() const { return true; }
+  static constexpr std::uint64_t feature_level() { return first_feature_level; }
+  /// A small one counts as `reserved`.
+  static constexpr SpaceClass space_class() { return SpaceClass::data; }
 
   api::Session session;
 
@@ -158,7 +164,8 @@ struct SessionCreate {
 struct SessionEnd {
   static constexpr std::uint32_t record_tag = 4;
   static constexpr CommandMetrics metrics = session_metrics;
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return first_feature_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::string id;
   bool expired = false;  ///< For logs and metrics only.
@@ -184,7 +191,8 @@ namespace conclave::daemon {
 struct WriteQuery {
   static constexpr std::uint32_t record_tag = 17;
   static constexpr CommandMetrics metrics = {};
-  bool adds_to_state() const { return op != QueryOp::remove; }
+  static constexpr std::uint64_t feature_level() { return first_feature_level; }
+  SpaceClass space_class() const { return data_if(op != QueryOp::remove); }
 
   QueryOp op = QueryOp::create;
   api::PreparedQuery query;
@@ -200,7 +208,8 @@ struct WriteQuery {
 struct FireEvent {
   static constexpr std::uint32_t record_tag = 14;
   static constexpr CommandMetrics metrics = {};
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return first_feature_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   api::UserEvent event;
 

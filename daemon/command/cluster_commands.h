@@ -12,6 +12,7 @@
 #include "api/model/field.h"
 #include "api/model/history.h"
 #include "api/model/member.h"
+#include "daemon/command/feature_level.h"
 #include "daemon/command/operation.h"
 
 namespace conclave::daemon {
@@ -20,7 +21,8 @@ namespace conclave::daemon {
 struct MemberUpdate {
   static constexpr std::uint32_t record_tag = 7;
   static constexpr CommandMetrics metrics = {};
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return first_feature_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   api::Member member;  ///< `since` and `modify_index` are set in apply.
   bool remove = false;
@@ -38,7 +40,8 @@ struct MemberUpdate {
 struct ReapTombstones {
   static constexpr std::uint32_t record_tag = 8;
   static constexpr CommandMetrics metrics = {};
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return first_feature_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::uint64_t through = 0;
 
@@ -52,7 +55,8 @@ struct ReapTombstones {
 struct ContinueJob {
   static constexpr std::uint32_t record_tag = 9;
   static constexpr CommandMetrics metrics = {};
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return first_feature_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::uint64_t job = 0;
 
@@ -67,7 +71,8 @@ struct ContinueJob {
 struct ReapLockDelays {
   static constexpr std::uint32_t record_tag = 10;
   static constexpr CommandMetrics metrics = {};
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return first_feature_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   friend bool operator==(const ReapLockDelays&, const ReapLockDelays&) = default;
   static constexpr auto fields() { return api::FieldTable<>{}; }
@@ -77,7 +82,8 @@ struct ReapLockDelays {
 struct SetFeatureLevel {
   static constexpr std::uint32_t record_tag = 11;
   static constexpr CommandMetrics metrics = {};
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return first_feature_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::uint64_t level = 0;
 
@@ -92,7 +98,8 @@ struct SetFeatureLevel {
 struct SetAutopilot {
   static constexpr std::uint32_t record_tag = 13;
   static constexpr CommandMetrics metrics = {};
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return first_feature_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   api::AutopilotConfig config;  ///< Its indexes are set in apply.
   bool cas = false;
@@ -109,9 +116,12 @@ struct SetAutopilot {
 /// Writes the history retention settings. `cas` and `index` work as in SetAutopilot.
 struct SetHistory {
   static constexpr std::uint32_t record_tag = 26;
-  static constexpr std::uint64_t feature_level = history_level;
   static constexpr CommandMetrics metrics = {};
-  bool adds_to_state() const { return false; }
+  std::uint64_t feature_level() const {
+    if (*this == demand()) return supported_feature_level;
+    return config.prefixes.empty() ? history_level : retention_level;
+  }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   api::HistoryConfig config;  ///< Its indexes are set in apply.
   bool cas = false;
@@ -133,9 +143,9 @@ struct SetHistory {
 /// time of each change are kept.
 struct PurgeHistory {
   static constexpr std::uint32_t record_tag = 34;
-  static constexpr std::uint64_t feature_level = release_0_3_level;
   static constexpr CommandMetrics metrics = {};
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::string key;
   bool is_prefix = false;
@@ -151,9 +161,9 @@ struct PurgeHistory {
 /// by the leader. Outcome::done is false if more may need trimming.
 struct TrimHistory {
   static constexpr std::uint32_t record_tag = 35;
-  static constexpr std::uint64_t feature_level = release_0_3_level;
   static constexpr CommandMetrics metrics = {};
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::uint64_t bytes = 0;
 
@@ -167,7 +177,8 @@ struct TrimHistory {
 struct SetCaRoot {
   static constexpr std::uint32_t record_tag = 19;
   static constexpr CommandMetrics metrics = {};
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return first_feature_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   api::CaRoot root;
 
@@ -201,7 +212,11 @@ struct RestoreRules {
 struct Restore {
   static constexpr std::uint32_t record_tag = 16;
   static constexpr CommandMetrics metrics = {};
-  bool adds_to_state() const { return false; }
+  std::uint64_t feature_level() const {
+    if (rules) return restore_rules_level;
+    return revision_floor != 0 ? release_0_3_level : first_feature_level;
+  }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::string sha256;  ///< 64 lower-case hexadecimal digits.
   std::uint64_t size = 0;

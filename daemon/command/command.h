@@ -8,9 +8,9 @@
 /// Each kind of command has, beside its fields:
 ///   record_tag       its number in the log; never reused
 ///   metrics          those that show how long such commands take
-///   adds_to_state()  whether it may leave more in the state than it found: then it is refused when
-///                    the quota or the disk is full (daemon/replica/growth_guard.h)
-///   feature_level    the least level that knows it, unless that is the first
+///   feature_level()  the least level at which every server can decode and apply it
+///   space_class()    its class at worst, which decides when a full quota or disk refuses it.
+///                    daemon/quota/space_class.h may find a milder one from the rows
 /// and an overload of apply() in daemon/state/commands.h. Without any of them nothing compiles.
 
 #include <algorithm>

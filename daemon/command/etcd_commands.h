@@ -22,6 +22,8 @@ namespace conclave::daemon {
 /// Also a Put or a DeleteRange, as a transaction of one operation.
 struct EtcdTxn {
   static constexpr std::uint32_t record_tag = 1;
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  SpaceClass space_class() const { return data_if(api::etcd::has_put(request)); }
 
   api::etcd::TxnRequest request = {};  ///< Has passed check_txn().
 
@@ -34,6 +36,8 @@ struct EtcdTxn {
 /// Makes earlier revisions unreadable. EtcdSweep erases them later.
 struct EtcdCompact {
   static constexpr std::uint32_t record_tag = 2;
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::int64_t revision = 0;
   /// Also gives up the events of that revision, and so frees what it replaced or deleted.
@@ -49,6 +53,8 @@ struct EtcdCompact {
 /// Erases some of the compacted versions. Outcome::done: none are left.
 struct EtcdSweep {
   static constexpr std::uint32_t record_tag = 3;
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   friend bool operator==(const EtcdSweep&, const EtcdSweep&) = default;
   static constexpr auto fields() { return api::FieldTable{}; }
@@ -56,6 +62,8 @@ struct EtcdSweep {
 
 struct EtcdGrant {
   static constexpr std::uint32_t record_tag = 4;
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::reserved; }
 
   std::int64_t lease = 0;
   std::int64_t ttl = 0;
@@ -70,6 +78,8 @@ struct EtcdGrant {
 /// Ends a lease and deletes its keys.
 struct EtcdRevoke {
   static constexpr std::uint32_t record_tag = 5;
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::int64_t lease = 0;
   std::uint64_t expired_since =
@@ -86,6 +96,8 @@ struct EtcdRevoke {
 /// Renews a lease whose end is stored (LeaseRow::is_long()).
 struct EtcdRenew {
   static constexpr std::uint32_t record_tag = 6;
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::int64_t lease = 0;
 
@@ -98,6 +110,8 @@ struct EtcdRenew {
 /// Outcome::done: the alarm was raised, or it existed and was cleared.
 struct EtcdAlarm {
   static constexpr std::uint32_t record_tag = 7;
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   api::etcd::AlarmMember alarm = {};
   bool is_active = false;
@@ -127,6 +141,8 @@ enum class EtcdAuthVerb : std::uint8_t {
 
 struct EtcdAuthChange {
   static constexpr std::uint32_t record_tag = 8;
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   EtcdAuthVerb verb = {};
   std::string user = {};
@@ -146,6 +162,8 @@ struct EtcdAuthChange {
 /// Publishes where clients reach a server.
 struct EtcdAdvertise {
   static constexpr std::uint32_t record_tag = 9;
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::string node_id = {};
   std::string url = {};  ///< "" = the server has no etcd port.
@@ -160,6 +178,8 @@ struct EtcdAdvertise {
 /// Outcome::done is false if the command must be repeated.
 struct EtcdImport {
   static constexpr std::uint32_t record_tag = 10;
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  SpaceClass space_class() const { return data_if(!request.kvs.empty()); }
 
   api::etcd::ImportRequest request = {};
 
@@ -194,12 +214,10 @@ using EtcdChange = std::variant<EtcdTxn, EtcdCompact, EtcdSweep, EtcdGrant, Etcd
 struct EtcdCommand {
   static constexpr std::uint32_t record_tag = 36;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = release_0_3_level;
-  bool adds_to_state() const {
-    if (const auto* txn = std::get_if<EtcdTxn>(&change)) return api::etcd::has_put(txn->request);
-    if (const auto* copy = std::get_if<EtcdImport>(&change)) return !copy->request.kvs.empty();
-    return std::holds_alternative<EtcdGrant>(change);
-  }
+  std::uint64_t feature_level() const;
+  SpaceClass space_class() const;
+  /// While an alarm is raised, apply refuses such a command.
+  bool adds_to_state() const { return space_class() != SpaceClass::removal; }
 
   EtcdChange change;
   EtcdCaller caller = {.privilege = EtcdPrivilege::all};

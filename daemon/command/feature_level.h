@@ -52,6 +52,8 @@ inline constexpr std::uint64_t bounded_steps_level = 9;
 inline constexpr std::uint64_t restore_rules_level = 9;
 /// From this level on, an instance may have named ports, and the cluster runs checks.
 inline constexpr std::uint64_t discovery_level = 9;
+/// From this level on, a ZooKeeper user may log in with Kerberos, and so have no password.
+inline constexpr std::uint64_t kerberos_level = 9;
 /// From this level on, a removal that goes in steps looks atomic, also in a transaction.
 inline constexpr std::uint64_t atomic_steps_level = 10;
 /// From this level on, servers can tell two leaders of one term apart.

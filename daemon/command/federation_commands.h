@@ -16,8 +16,8 @@ namespace conclave::daemon {
 struct SetFederation {
   static constexpr std::uint32_t record_tag = 37;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = release_0_3_level;
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   api::Federation federation;
 
@@ -50,8 +50,8 @@ struct MirroredKey {
 struct ChangeMirror {
   static constexpr std::uint32_t record_tag = 38;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = release_0_3_level;
-  bool adds_to_state() const { return !keys.empty() || !instances.empty(); }
+  std::uint64_t feature_level() const;
+  SpaceClass space_class() const { return data_if(!keys.empty() || !instances.empty()); }
 
   api::Mirror mirror;
   std::vector<MirroredKey> keys;

@@ -22,8 +22,12 @@ namespace conclave::daemon {
 struct TakeLock {
   static constexpr std::uint32_t record_tag = 22;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = locks_level;
-  bool adds_to_state() const { return true; }
+  std::uint64_t feature_level() const {
+    if (!label.empty() || is_provisional) return release_0_3_level;
+    return refill_us != 0 ? buckets_level : locks_level;
+  }
+  /// A small one counts as `reserved`.
+  static constexpr SpaceClass space_class() { return SpaceClass::data; }
 
   std::vector<std::string> locks;
   /// Maximum concurrent holders of each lock, including this one; 0 = unlimited.
@@ -65,8 +69,8 @@ struct TakeLock {
 struct ReleaseLock {
   static constexpr std::uint32_t record_tag = 23;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = locks_level;
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return locks_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::string lock;  ///< Any one of the request's locks.
   std::uint64_t fence = 0;
@@ -89,8 +93,8 @@ struct ReleaseLock {
 struct RenewLock {
   static constexpr std::uint32_t record_tag = 24;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = locks_level;
-  bool adds_to_state() const { return false; }
+  std::uint64_t feature_level() const { return confirms != 0 ? release_0_3_level : locks_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::string lock;  ///< Any one of the request's locks.
   std::uint64_t fence = 0;
@@ -114,8 +118,8 @@ struct RenewLock {
 struct OpenConnectionLease {
   static constexpr std::uint32_t record_tag = 30;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = release_0_3_level;
-  bool adds_to_state() const { return true; }
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::reserved; }
 
   std::string id;   ///< Begins with connection_lease_prefix (daemon/tables/locks.h).
   std::string ttl;  ///< Same format as a session's TTL.
@@ -132,8 +136,8 @@ struct OpenConnectionLease {
 struct EndOverdue {
   static constexpr std::uint32_t record_tag = 25;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = locks_level;
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return locks_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   friend bool operator==(const EndOverdue&, const EndOverdue&) = default;
   static constexpr auto fields() { return api::FieldTable<>{}; }

@@ -18,8 +18,10 @@ namespace conclave::daemon {
 struct BeginRun {
   static constexpr std::uint32_t record_tag = 31;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = release_0_3_level;
-  bool adds_to_state() const { return true; }
+  std::uint64_t feature_level() const {
+    return !unit.empty() || !label.empty() ? calendar_jobs_level : release_0_3_level;
+  }
+  static constexpr SpaceClass space_class() { return SpaceClass::reserved; }
 
   std::string job;
   std::uint64_t per_ms = 0;     ///< For calendar periods, their mean length.
@@ -57,8 +59,8 @@ struct BeginRun {
 struct EndRun {
   static constexpr std::uint32_t record_tag = 32;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = release_0_3_level;
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::string job;
   std::uint64_t fence = 0;
@@ -76,8 +78,8 @@ struct EndRun {
 struct ForgetRuns {
   static constexpr std::uint32_t record_tag = 33;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = release_0_3_level;
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::string job;
 

@@ -29,6 +29,26 @@ struct CommandMetrics {
   TimeMetric applied = {};  ///< In the state machine alone, on every server.
 };
 
+/// A space class says what a command may use when the quota or the disk is nearly full.
+/// The classes that are refused first come last. A command of several parts has the class of its
+/// last one in this order.
+enum class SpaceClass : std::uint8_t {
+  removal,        ///< It adds nothing: a delete, the end of a session, the servers' own upkeep.
+  health,         ///< A registered check changes its status.
+  shrinking,      ///< A znode does not grow, or a key with a history loses at least half its size.
+  small_rewrite,  ///< A small key does not grow, as when a leader renews its claim.
+  rewrite,        ///< A large key does not grow, but its history does until it is trimmed.
+  reserved,       ///< A session, a lease, a lock, or a small registration.
+  data,
+};
+
+constexpr SpaceClass data_if(bool adds_to_state) {
+  return adds_to_state ? SpaceClass::data : SpaceClass::removal;
+}
+
+/// The key and value of a lock, an election or a registration take at most this much together.
+inline constexpr std::uint64_t lock_key_bytes_max = 1024;
+
 /// The kind of a KV operation. Used by transactions and by single-key PUT and DELETE.
 enum class KvVerb : std::uint8_t {
   set = 0,
@@ -61,8 +81,20 @@ namespace conclave::daemon {
 
 /// The lowest feature level that supports the verb.
 constexpr std::uint64_t feature_level_of(KvVerb verb) {
-  if (verb >= KvVerb::touch) return queues_level;
-  return verb >= KvVerb::check_fence ? locks_level : first_feature_level;
+  using enum KvVerb;
+  // clang-format off
+  switch (verb) {
+    case set: case cas: case lock: case unlock: case get: case get_or_empty: case get_tree:
+    case check_index: case check_session: case check_not_exists: case remove: case remove_tree:
+    case remove_cas:
+      return first_feature_level;
+    case check_fence: case add:
+      return locks_level;
+    case touch:
+      return queues_level;
+  }
+  // clang-format on
+  return supported_feature_level;  // The decoder refuses other values.
 }
 
 /// One KV operation, alone or inside a transaction.
@@ -71,6 +103,11 @@ struct KvOp {
   /// Apply time is measured per verb (daemon/replica/command_times.cc).
   static constexpr CommandMetrics metrics = {
       .decided = {"consul.kvs.apply", "Time to write a key"}};
+  std::uint64_t feature_level() const { return feature_level_of(verb); }
+  SpaceClass space_class() const {
+    const bool is_large_release = verb == KvVerb::unlock && value.data.size() > lock_key_bytes_max;
+    return data_if(adds_to_state() || is_large_release);
+  }
   bool adds_to_state() const {
     return verb == KvVerb::set || verb == KvVerb::cas || verb == KvVerb::lock ||
            verb == KvVerb::add;
@@ -131,10 +168,8 @@ struct Txn {
   static constexpr CommandMetrics metrics = {
       .decided = {"consul.txn.apply", "Time to carry out a transaction"},
       .applied = {"consul.fsm.txn", "Time of a transaction in the state machine"}};
-  bool adds_to_state() const {
-    const auto adds = [](const auto& op) { return op.adds_to_state(); };
-    return std::ranges::any_of(ops, adds) || std::ranges::any_of(catalog_ops, adds);
-  }
+  std::uint64_t feature_level() const;
+  SpaceClass space_class() const;
 
   std::vector<KvOp> ops;
   std::vector<CatalogOp> catalog_ops = {};

@@ -16,8 +16,8 @@ namespace conclave::daemon {
 struct PutTask {
   static constexpr std::uint32_t record_tag = 27;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = queues_level;
-  bool adds_to_state() const { return true; }
+  static constexpr std::uint64_t feature_level() { return queues_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::data; }
 
   std::string queue;
   api::Bytes body;
@@ -44,9 +44,9 @@ struct PutTask {
 struct TakeTask {
   static constexpr std::uint32_t record_tag = 28;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = queues_level;
+  std::uint64_t feature_level() const { return is_waiting ? release_0_3_level : queues_level; }
   /// A queue can still be drained when the disk is full.
-  bool adds_to_state() const { return false; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::string queue;
   /// The task is redelivered after this time, unless the lease is renewed.
@@ -88,8 +88,8 @@ namespace conclave::daemon {
 struct ChangeTask {
   static constexpr std::uint32_t record_tag = 29;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = queues_level;
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return queues_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   TaskVerb verb = TaskVerb::finish;
   std::string queue;

@@ -33,8 +33,8 @@ namespace conclave::daemon {
 struct ChangeVerification {
   static constexpr std::uint32_t record_tag = 41;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = release_0_3_level;
-  bool adds_to_state() const { return false; }
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   VerificationVerb verb = VerificationVerb::schedule;
   std::optional<api::Verdict> verdict = {};  ///< For `end`.

@@ -23,6 +23,9 @@ namespace conclave::daemon {
 /// connection. Outcome::done is false if the session has expired or the password is wrong.
 struct ZkConnect {
   static constexpr std::uint32_t record_tag = 1;
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  /// A client must be able to connect to a full cluster, to delete nodes.
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::uint64_t session = 0;  ///< 0 = a new one.
   std::string password_hash = {};
@@ -65,6 +68,10 @@ struct ZkWrite {
 /// from each server's own apply (ChangeSet::zookeeper).
 struct ZkWrites {
   static constexpr std::uint32_t record_tag = 2;
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  SpaceClass space_class() const {
+    return data_if(std::ranges::any_of(writes, &ZkWrite::adds_to_state));
+  }
 
   std::uint64_t session = 0;
   std::uint64_t connection = 0;
@@ -85,6 +92,8 @@ struct ZkWrites {
 /// Ends a session, unless it was resumed since that connection.
 struct ZkExpire {
   static constexpr std::uint32_t record_tag = 3;
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::uint64_t session = 0;
   std::uint64_t connection = 0;
@@ -99,6 +108,8 @@ struct ZkExpire {
 /// Publishes where clients reach a server. Without an address, the server has no ZooKeeper port.
 struct ZkAdvertise {
   static constexpr std::uint32_t record_tag = 4;
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::string node_id = {};
   std::string address = {};
@@ -118,6 +129,12 @@ struct ZkAdvertise {
 /// Outcome::done is false if there is no identity to remove.
 struct ZkSetIdentity {
   static constexpr std::uint32_t record_tag = 5;
+  /// An older server would accept any login for a SASL user without a password.
+  std::uint64_t feature_level() const {
+    const bool uses_kerberos = name.starts_with("sasl:") && secret.empty() && !removes;
+    return uses_kerberos ? kerberos_level : release_0_3_level;
+  }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
 
   std::string name = {};
   std::string secret = {};  ///< See zookeeper::IdentityRow.
@@ -137,6 +154,9 @@ struct ZkSetIdentity {
 /// What an api::zookeeper::ImportRequest changes.
 struct ZkImport {
   static constexpr std::uint32_t record_tag = 6;
+  static constexpr std::uint64_t feature_level() { return release_0_3_level; }
+  /// An abort has nodes too, but it only rewrites the system nodes.
+  SpaceClass space_class() const { return data_if(!nodes.empty() && finishes_at == 0); }
 
   bool begins = false;
   bool overwrites = false;
@@ -159,6 +179,10 @@ struct ZkImport {
 /// Writes nodes from a snapshot, all or none, without a session and whatever their ACLs say.
 struct ZkRestore {
   static constexpr std::uint32_t record_tag = 7;
+  static constexpr std::uint64_t feature_level() { return restore_rules_level; }
+  SpaceClass space_class() const {
+    return data_if(!std::ranges::all_of(nodes, &PartEntry::is_deleted));
+  }
 
   std::vector<PartEntry> nodes = {};
 
@@ -172,6 +196,8 @@ struct ZkRestore {
 /// is ephemeral. It may be repeated.
 struct ZkGraft {
   static constexpr std::uint32_t record_tag = 8;
+  static constexpr std::uint64_t feature_level() { return restore_rules_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::data; }
 
   std::string top = {};  ///< Only the parent of this node counts its child as a new creation.
   std::vector<api::zookeeper::ImportedNode> nodes = {};
@@ -191,17 +217,8 @@ using ZkChange = std::variant<ZkConnect, ZkWrites, ZkExpire, ZkAdvertise, ZkSetI
 struct ZkCommand {
   static constexpr std::uint32_t record_tag = 39;
   static constexpr CommandMetrics metrics = {};
-  static constexpr std::uint64_t feature_level = release_0_3_level;
-  /// A client must be able to connect to a full cluster, to delete nodes.
-  bool adds_to_state() const {
-    if (const auto* batch = std::get_if<ZkWrites>(&change))
-      return std::ranges::any_of(batch->writes, &ZkWrite::adds_to_state);
-    if (const auto* part = std::get_if<ZkRestore>(&change))
-      return !std::ranges::all_of(part->nodes, &PartEntry::is_deleted);
-    if (const auto* copy = std::get_if<ZkImport>(&change))
-      return !copy->nodes.empty() && copy->finishes_at == 0;  // An abort rewrites the system nodes.
-    return std::holds_alternative<ZkGraft>(change);
-  }
+  std::uint64_t feature_level() const;
+  SpaceClass space_class() const;
 
   ZkChange change;
 

@@ -19,16 +19,6 @@ constexpr std::int64_t ephemeral_mode = 1;
 constexpr std::int64_t ephemeral_sequential_mode = 3;
 constexpr std::int64_t container_mode = 4;
 
-void visit_kv_write(const KvOp& op, KeyWriteVisitor visit) {
-  const KeyWrite write{.keyspace = api::KeyspaceId::kv,
-                       .key = op.key,
-                       .bytes = op.key.size() + op.value.data.size(),
-                       .is_held = op.verb == KvVerb::lock};
-  const bool is_large_release =
-      op.verb == KvVerb::unlock && op.value.data.size() > lock_key_bytes_max;
-  if (op.adds_to_state() || is_large_release) visit(write);
-}
-
 void visit_etcd_puts(const api::etcd::TxnRequest& txn, KeyWriteVisitor visit) {
   for (const auto* branch : {&txn.success, &txn.failure}) {
     for (const api::etcd::RequestOp& op : *branch) {
@@ -57,7 +47,55 @@ std::optional<std::uint64_t> stored_etcd_bytes(const ReadRows& rows, const KeyWr
   return bytes;
 }
 
+/// Finds the key writes of a command. A command that may add data does not compile without an
+/// overload here.
+struct KeyWriteFinder {
+  KeyWriteVisitor visit;
+
+  void operator()(const KvOp& op) const { visit_key_writes(op, visit); }
+  void operator()(const EtcdTxn& txn) const { visit_key_writes(txn, visit); }
+  void operator()(const Txn& txn) const {
+    for (const KvOp& op : txn.ops) visit_key_writes(op, visit);
+  }
+  void operator()(const ZkWrites& batch) const {
+    for (const ZkWrite& write : batch.writes) visit_key_writes(write, visit);
+  }
+  void operator()(const EtcdCommand& command) const { std::visit(*this, command.change); }
+  void operator()(const ZkCommand& command) const { std::visit(*this, command.change); }
+
+  template <class T>
+    requires(T::space_class() != SpaceClass::data)
+  void operator()(const T&) const {}
+
+  // These commands add rows that are not keys.
+  void operator()(const SessionCreate&) const {}
+  void operator()(const Register&) const {}
+  void operator()(const WriteQuery&) const {}
+  void operator()(const WriteAcl&) const {}
+  void operator()(const TakeLock&) const {}
+  void operator()(const PutTask&) const {}
+
+  // These commands copy keys from elsewhere, and no quota on keys applies to them.
+  void operator()(const ChangeMirror&) const {}
+  void operator()(const EtcdImport&) const {}
+  void operator()(const ZkImport&) const {}
+  void operator()(const ZkRestore&) const {}
+  void operator()(const ZkGraft&) const {}
+};
+
 }  // namespace
+
+void visit_key_writes(const KvOp& op, KeyWriteVisitor visit) {
+  if (op.space_class() == SpaceClass::removal) return;
+  visit({.keyspace = api::KeyspaceId::kv,
+         .key = op.key,
+         .bytes = op.key.size() + op.value.data.size(),
+         .is_held = op.verb == KvVerb::lock});
+}
+
+void visit_key_writes(const EtcdTxn& txn, KeyWriteVisitor visit) {
+  visit_etcd_puts(txn.request, visit);
+}
 
 void visit_key_writes(const ZkWrite& write, KeyWriteVisitor visit) {
   using api::zookeeper::NodeVerb;
@@ -74,18 +112,7 @@ void visit_key_writes(const ZkWrite& write, KeyWriteVisitor visit) {
 }
 
 void visit_key_writes(const CommandBody& body, KeyWriteVisitor visit) {
-  if (const auto* op = body_as<KvOp>(body)) {
-    visit_kv_write(*op, visit);
-  } else if (const auto* txn = body_as<Txn>(body)) {
-    for (const KvOp& one : txn->ops) visit_kv_write(one, visit);
-  } else if (const auto* command = body_as<EtcdCommand>(body)) {
-    if (const auto* puts = std::get_if<EtcdTxn>(&command->change))
-      visit_etcd_puts(puts->request, visit);
-  } else if (const auto* tree = body_as<ZkCommand>(body)) {
-    if (const auto* batch = std::get_if<ZkWrites>(&tree->change)) {
-      for (const ZkWrite& write : batch->writes) visit_key_writes(write, visit);
-    }
-  }
+  visit_body(KeyWriteFinder{visit}, body);
 }
 
 std::optional<std::uint64_t> stored_bytes(const ReadRows& rows, const KeyWrite& write) {

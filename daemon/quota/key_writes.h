@@ -12,8 +12,6 @@
 
 namespace conclave::daemon {
 
-/// The key and value of a lock, an election or a registration take at most this much together.
-inline constexpr std::uint64_t lock_key_bytes_max = 1024;
 /// Only so many keys of one command are looked up. The others count as new.
 inline constexpr std::size_t looked_up_keys_max = 256;
 
@@ -34,6 +32,8 @@ using KeyWriteVisitor = FunctionRef<void(const KeyWrite&)>;
 /// Visits the writes that may add or enlarge a key, in both branches of an etcd transaction. The
 /// release of a lock is among them only if it stores a large value. Imports are not.
 void visit_key_writes(const CommandBody& body, KeyWriteVisitor visit);
+void visit_key_writes(const KvOp& op, KeyWriteVisitor visit);
+void visit_key_writes(const EtcdTxn& txn, KeyWriteVisitor visit);
 void visit_key_writes(const ZkWrite& write, KeyWriteVisitor visit);
 
 /// What the key takes now, counted like KeyWrite::bytes; nullopt if it does not exist. The size of

@@ -27,37 +27,41 @@ class Classifier {
 
   SpaceClass result() const { return result_; }
 
-  void add_command(const CommandBody& body) {
-    if (const auto* tree = body_as<ZkCommand>(body)) {
-      const auto* batch = std::get_if<ZkWrites>(&tree->change);
-      if (batch == nullptr) return add(SpaceClass::data);
-      for (const ZkWrite& write : batch->writes) add_znodes(write);
-      return;
-    }
-    visit_key_writes(body, [this](const KeyWrite& write) { add_key(write); });
-    if (const auto* command = body_as<EtcdCommand>(body)) {
-      if (std::holds_alternative<EtcdGrant>(command->change)) add(SpaceClass::reserved);
-      if (std::holds_alternative<EtcdImport>(command->change)) add(SpaceClass::data);
-    } else if (const auto* txn = body_as<Txn>(body)) {
-      for (const CatalogOp& op : txn->catalog_ops) add_catalog_op(op);
-    } else if (const auto* registration = body_as<Register>(body)) {
-      add_registration(*registration);
-    } else if (body_as<ReportChecks>(body) != nullptr) {
-      add(SpaceClass::health);
-    } else if (const auto* session = body_as<SessionCreate>(body)) {
-      add_if_small(*session);
-    } else if (const auto* lock = body_as<TakeLock>(body)) {
-      add_if_small(*lock);
-    } else if (body_as<OpenConnectionLease>(body) != nullptr ||
-               body_as<BeginRun>(body) != nullptr) {
-      add(SpaceClass::reserved);
-    } else if (body_as<KvOp>(body) == nullptr) {
-      add(SpaceClass::data);
-    }
+  /// A command has the class that it states. The overloads below look closer.
+  void add_command(const auto& command) { add(command.space_class()); }
+  void add_command(const SessionCreate& command) { add_if_small(command); }
+  void add_command(const TakeLock& command) { add_if_small(command); }
+  void add_command(const KvOp& op) { add_keys(op); }
+  void add_command(const EtcdTxn& txn) { add_keys(txn); }
+  void add_command(const Txn& txn) {
+    for (const KvOp& op : txn.ops) add_keys(op);
+    for (const CatalogOp& op : txn.catalog_ops) add_catalog_op(op);
+  }
+  void add_command(const ZkWrites& batch) {
+    for (const ZkWrite& write : batch.writes) add_znodes(write);
+  }
+  void add_command(const EtcdCommand& command) {
+    std::visit([this](const auto& change) { add_command(change); }, command.change);
+  }
+  void add_command(const ZkCommand& command) {
+    std::visit([this](const auto& change) { add_command(change); }, command.change);
+  }
+
+  /// An agent sends a check together with its service if both have changed. The check's status
+  /// then counts for all, unless the service is new.
+  void add_command(const Register& command) {
+    const std::string& node = command.node.node;
+    const auto& service = command.service;
+    const bool adds_service =
+        service && !find_service(rows_, node, service->id.empty() ? service->service : service->id);
+    const auto is_news = [&](const api::HealthCheck& check) { return changes_status(node, check); };
+    if (!adds_service && !command.agentless && std::ranges::any_of(command.checks, is_news))
+      return add(SpaceClass::health);
+    add_if_small(command);
   }
 
   void add_znodes(const ZkWrite& write) {
-    visit_key_writes(write, [this](const KeyWrite& one) { add_key(one); });
+    add_keys(write);
     for (const api::zookeeper::NodeOp& op : write.ops) {
       if (op.verb != api::zookeeper::NodeVerb::set_acl) continue;
       add(may_look_up() && keeps_acl_size(op) ? SpaceClass::shrinking : SpaceClass::data);
@@ -72,6 +76,10 @@ class Classifier {
   void add_if_small(const Record& record) {
     const bool is_small = api::encode_record(record).size() <= reserved_record_bytes_max;
     add(is_small ? SpaceClass::reserved : SpaceClass::data);
+  }
+
+  void add_keys(const auto& change) {
+    visit_key_writes(change, [this](const KeyWrite& write) { add_key(write); });
   }
 
   void add_key(const KeyWrite& write) {
@@ -102,19 +110,6 @@ class Classifier {
     return stored && stored->status != (check.status.empty() ? "critical" : check.status);
   }
 
-  /// An agent sends a check together with its service if both have changed. The check's status
-  /// then counts for all, unless the service is new.
-  void add_registration(const Register& command) {
-    const std::string& node = command.node.node;
-    const auto& service = command.service;
-    const bool adds_service =
-        service && !find_service(rows_, node, service->id.empty() ? service->service : service->id);
-    const auto is_news = [&](const api::HealthCheck& check) { return changes_status(node, check); };
-    if (!adds_service && !command.agentless && std::ranges::any_of(command.checks, is_news))
-      return add(SpaceClass::health);
-    add_if_small(command);
-  }
-
   void add_catalog_op(const CatalogOp& op) {
     if (!op.adds_to_state()) return;
     if (op.check && changes_status(op.check->node, *op.check)) return add(SpaceClass::health);
@@ -129,14 +124,14 @@ class Classifier {
 }  // namespace
 
 bool may_grow(const CommandBody& body) {
-  bool grows = visit_body([](const auto& command) { return command.adds_to_state(); }, body);
-  if (!grows) visit_key_writes(body, [&grows](const KeyWrite&) { grows = true; });
-  return grows;
+  return visit_body([](const auto& command) { return command.space_class(); }, body) !=
+         SpaceClass::removal;
 }
 
 SpaceClass space_class_of(const CommandBody& body, const ReadRows& rows) {
   Classifier classifier(rows);
-  if (may_grow(body)) classifier.add_command(body);
+  if (may_grow(body))
+    visit_body([&](const auto& command) { classifier.add_command(command); }, body);
   return classifier.result();
 }
 

@@ -161,7 +161,7 @@ std::string server_request_id() { return request_id_separator + random_uuid(); }
 
 Task<Result<void>> raise_feature_level(AccessContext* context, std::uint64_t level) {
   // Both commands change nothing, and need the level.
-  static_assert(ReportChecks::feature_level == automatic_level_max);
+  static_assert(ReportChecks::feature_level() == automatic_level_max);
   Command demand{.body = ReportChecks{}};
   if (level > automatic_level_max) demand.body = SetHistory::demand();
   const auto outcome = co_await propose_new(context, std::move(demand), {});

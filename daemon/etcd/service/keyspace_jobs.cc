@@ -65,7 +65,7 @@ KeyspaceJobs::KeyspaceJobs(const ReplicaJobParts& parts, Store& store, Metrics& 
     gauges_.push_back(&metrics.gauge(gauge.name, gauge.help));
   replica_.on_changes([this](const std::shared_ptr<const ChangeSet>& changes) {
     if (facts_.cluster_id == 0) update_raft_facts();
-    if (facts_.awaits_upgrade && changes->feature_level >= EtcdCommand::feature_level)
+    if (facts_.awaits_upgrade && changes->feature_level >= EtcdTxn::feature_level())
       facts_.awaits_upgrade = false;
   });
   replica_.on_leadership([this](bool) { update_raft_facts(); });
