@@ -53,17 +53,6 @@ Result<void> copy_rows(const GenerationStore::Frozen& from, KeyIterator next, Ke
 
 }  // namespace
 
-void TrackedRows::put(std::string_view key, std::string_view row) {
-  changed_.keys.emplace(key);
-  changed_.written_bytes += key.size() + row.size();
-  below_.put(key, row);
-}
-
-void TrackedRows::erase(std::string_view key) {
-  changed_.keys.emplace(key);
-  below_.erase(key);
-}
-
 CopySource CopyTracking::next_source(GenerationStore::Frozen state, std::optional<Origin> origin) {
   is_on = true;
   if (!keeps_log) copied_index = state.applied.index;

@@ -27,30 +27,13 @@
 namespace conclave::daemon {
 
 struct ChangedKeys {
+  void note_write(std::string_view key, std::optional<std::string_view> row) {
+    keys.emplace(key);
+    if (row) written_bytes += key.size() + row->size();
+  }
+
   std::set<std::string, std::less<>> keys;
   std::uint64_t written_bytes = 0;
-};
-
-/// A write transaction's rows that note which keys are written.
-class TrackedRows final : public Rows {
- public:
-  /// Both outlive this object.
-  TrackedRows(Rows& below, ChangedKeys& changed) : below_(below), changed_(changed) {}
-
-  std::optional<std::string_view> get(std::string_view key) const override {
-    return below_.get(key);
-  }
-  void scan(std::string_view from, Visitor visit) const override { below_.scan(from, visit); }
-  void scan_prefix_from(std::string_view prefix, std::string_view from,
-                        Visitor visit) const override {
-    below_.scan_prefix_from(prefix, from, visit);
-  }
-  void put(std::string_view key, std::string_view row) override;
-  void erase(std::string_view key) override;
-
- private:
-  Rows& below_;
-  ChangedKeys& changed_;
 };
 
 /// What one step copies from.

@@ -5,6 +5,7 @@
 #include <lmdb.h>
 
 #include <cstddef>
+#include <optional>
 #include <string_view>
 
 #include "daemon/store/held_rows.h"
@@ -15,6 +16,35 @@
 #include "daemon/store/write_buffer.h"
 
 namespace conclave::daemon {
+
+/// These rows report each write to `listener.note_write()`, with nullopt for an erased row.
+template <class Listener>
+class ReportingRows final : public Rows {
+ public:
+  /// Both arguments outlive this object.
+  ReportingRows(Rows& below, Listener& listener) : below_(below), listener_(listener) {}
+
+  std::optional<std::string_view> get(std::string_view key) const override {
+    return below_.get(key);
+  }
+  void scan(std::string_view from, Visitor visit) const override { below_.scan(from, visit); }
+  void scan_prefix_from(std::string_view prefix, std::string_view from,
+                        Visitor visit) const override {
+    below_.scan_prefix_from(prefix, from, visit);
+  }
+  void put(std::string_view key, std::string_view row) override {
+    listener_.note_write(key, row);  // This comes first, because the write may end the view `row`.
+    below_.put(key, row);
+  }
+  void erase(std::string_view key) override {
+    listener_.note_write(key, std::nullopt);
+    below_.erase(key);
+  }
+
+ private:
+  Rows& below_;
+  Listener& listener_;
+};
 
 /// The write transaction that batches fill.
 struct StoreTransaction {
@@ -36,11 +66,11 @@ struct StoreTransaction {
   MDB_txn* txn;
   LmdbRows rows;
   BufferedRows buffered;
-  SharedRows shared;
+  ReportingRows<Uncommitted> shared;
   HeldRows held{shared};
-  TrackedRows tracked;        ///< Batches use these rows while the state is being copied.
-  bool has_batches = false;   ///< Batches that are committed as far as their writers know.
-  std::size_t snapshots = 0;  ///< That look into it.
+  ReportingRows<ChangedKeys> tracked;  ///< Batches use these while the state is being copied.
+  bool has_batches = false;            ///< Batches that are committed as far as their writers know.
+  std::size_t snapshots = 0;           ///< That look into it.
 };
 
 /// A snapshot of what batches have written and the store has not committed yet.

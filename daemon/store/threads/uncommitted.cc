@@ -81,15 +81,4 @@ std::shared_ptr<const UncommittedLayer> Uncommitted::find(
   return layer;
 }
 
-void SharedRows::put(std::string_view key, std::string_view row) {
-  // First, because `row` may be a view that the write ends.
-  if (uncommitted_.is_on()) uncommitted_.rows().set(key, row);
-  below_.put(key, row);
-}
-
-void SharedRows::erase(std::string_view key) {
-  if (uncommitted_.is_on()) uncommitted_.rows().set(key, std::nullopt);
-  below_.erase(key);
-}
-
 }  // namespace conclave::daemon

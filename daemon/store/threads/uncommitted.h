@@ -52,6 +52,10 @@ class Uncommitted {
   bool is_on() const { return latest_ != nullptr; }
   /// Requires: is_on().
   RecentRows& rows() { return latest_->rows; }
+  /// Adds a write to the recent rows, if those are on.
+  void note_write(std::string_view key, std::optional<std::string_view> row) {
+    if (is_on()) rows().set(key, row);
+  }
   /// Whether LMDB should commit, because the recent rows take more than `bytes_max` of memory, or
   /// scans would have to skip too many erased rows.
   bool is_full(std::size_t bytes_max) const;
@@ -70,28 +74,6 @@ class Uncommitted {
   mutable std::mutex mutex_;
   std::shared_ptr<UncommittedLayer> latest_;
   std::shared_ptr<UncommittedLayer> previous_;
-};
-
-/// A write transaction's rows that also writes each change to the recent rows, if those are on.
-class SharedRows final : public Rows {
- public:
-  /// Both outlive this object.
-  SharedRows(Rows& below, Uncommitted& uncommitted) : below_(below), uncommitted_(uncommitted) {}
-
-  std::optional<std::string_view> get(std::string_view key) const override {
-    return below_.get(key);
-  }
-  void scan(std::string_view from, Visitor visit) const override { below_.scan(from, visit); }
-  void scan_prefix_from(std::string_view prefix, std::string_view from,
-                        Visitor visit) const override {
-    below_.scan_prefix_from(prefix, from, visit);
-  }
-  void put(std::string_view key, std::string_view row) override;
-  void erase(std::string_view key) override;
-
- private:
-  Rows& below_;
-  Uncommitted& uncommitted_;
 };
 
 }  // namespace conclave::daemon
