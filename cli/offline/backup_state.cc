@@ -85,10 +85,4 @@ Result<backup::BuiltState> build_quietly(const Invocation& call, ClusterBackups&
   return state;
 }
 
-Result<backup::BuiltState> build_moment(const Invocation& call, ClusterBackups& backups) {
-  CONCLAVE_TRY_ASSIGN(backup::BuiltState state, build_quietly(call, backups));
-  call.out << "Built " << describe(backups, state) << std::endl;
-  return state;
-}
-
 }  // namespace conclave::cli

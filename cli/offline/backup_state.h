@@ -34,8 +34,6 @@ std::string source_of(const ClusterBackups& backups, const daemon::backup::Built
 Result<std::optional<Nanos>> chosen_moment(const ParsedFlags& flags);
 /// Builds the state of that moment.
 Result<daemon::backup::BuiltState> build_quietly(const Invocation& call, ClusterBackups& backups);
-/// Builds it, and prints which state it is.
-Result<daemon::backup::BuiltState> build_moment(const Invocation& call, ClusterBackups& backups);
 /// Fails if a moment is given and is no time.
 Result<void> check_moment(const ParsedFlags& flags);
 

@@ -49,13 +49,10 @@ void Overlay::erase(std::string_view key) { set(key, std::nullopt); }
 void Overlay::set(std::string_view key, std::optional<std::string_view> row) {
   CONCLAVE_ASSERT(!key.empty());
   CONCLAVE_ASSERT(key.size() <= row_key_bytes_max);
-  changed_bytes_ += row ? row->size() : 0;
   const auto at = changes_->lower_bound(key);
   if (at != changes_->end() && at->first == key) {
-    changed_bytes_ -= at->second ? at->second->size() : 0;
     at->second = row;
   } else {
-    changed_bytes_ += key.size();
     changes_->emplace_hint(at, keep(key), row);
   }
 }
@@ -84,7 +81,6 @@ void Overlay::begin_anew() {
   changes_.reset();
   arena_.release();
   changes_.emplace(&arena_);
-  changed_bytes_ = 0;
 }
 
 }  // namespace conclave::daemon

@@ -36,10 +36,8 @@ class Overlay final : public Rows {
   void flush();
   void drop();
 
-  /// Rows put or erased since the last flush() or drop(), and the bytes of their keys and new
-  /// contents.
+  /// Returns how many rows were put or erased since the last flush() or drop().
   std::size_t changed_rows() const { return changes_->size(); }
-  std::size_t changed_bytes() const { return changed_bytes_; }
 
  private:
   /// nullopt = erased. Keys and rows lie in the arena.
@@ -55,7 +53,6 @@ class Overlay final : public Rows {
   std::unique_ptr<std::byte[]> first_block_;
   std::pmr::monotonic_buffer_resource arena_;
   std::optional<Changes> changes_;
-  std::size_t changed_bytes_ = 0;
 };
 
 }  // namespace conclave::daemon

@@ -51,10 +51,6 @@ std::optional<api::HealthCheck> find_check(const ReadRows& rows, std::string_vie
   return read_row<api::HealthCheck>(rows, check_key(node, id));
 }
 
-void visit_checks(const ReadRows& rows, CheckVisitor visit) {
-  visit_rows<api::HealthCheck>(rows, table_key(Table::checks), visit);
-}
-
 void visit_node_checks(const ReadRows& rows, std::string_view node, CheckVisitor visit) {
   visit_rows<api::HealthCheck>(rows, name_key(Table::checks, node), visit);
 }
@@ -66,10 +62,6 @@ void visit_service_checks(const ReadRows& rows, std::string_view node, std::stri
 
 void visit_checks_by_name(const ReadRows& rows, std::string_view service, CheckVisitor visit) {
   visit_refs(rows, name_key(Table::checks_by_name, service), visit);
-}
-
-void visit_checks_by_status(const ReadRows& rows, std::string_view status, CheckVisitor visit) {
-  visit_refs(rows, name_key(Table::checks_by_status, status), visit);
 }
 
 }  // namespace conclave::daemon

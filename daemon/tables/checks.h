@@ -39,8 +39,6 @@ std::vector<std::string> check_index_keys(const api::HealthCheck& check);
 std::optional<api::HealthCheck> find_check(const ReadRows& rows, std::string_view node,
                                            std::string_view id);
 using CheckVisitor = FunctionRef<bool(const api::HealthCheck&)>;
-/// All checks, by node name, then check id.
-void visit_checks(const ReadRows& rows, CheckVisitor visit);
 /// All checks of a node, its services' included, by check id.
 void visit_node_checks(const ReadRows& rows, std::string_view node, CheckVisitor visit);
 /// The checks of one instance, by check id; with service_id "" those of the node itself.
@@ -48,7 +46,5 @@ void visit_service_checks(const ReadRows& rows, std::string_view node, std::stri
                           CheckVisitor visit);
 /// The checks bound to any instance of a service, by node name, then check id.
 void visit_checks_by_name(const ReadRows& rows, std::string_view service, CheckVisitor visit);
-/// The checks in a status, by node name, then check id.
-void visit_checks_by_status(const ReadRows& rows, std::string_view status, CheckVisitor visit);
 
 }  // namespace conclave::daemon

@@ -24,6 +24,7 @@
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/services.h"
 #include "daemon/tables/sessions.h"
+#include "tests/unit/daemon_state/visit_checks.h"
 
 namespace conclave::daemon {
 namespace {

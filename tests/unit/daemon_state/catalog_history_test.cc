@@ -10,6 +10,7 @@
 #include "tests/unit/daemon_state/consistency.h"
 #include "tests/unit/daemon_state/counted_rows.h"
 #include "tests/unit/daemon_state/machine.h"
+#include "tests/unit/daemon_state/visit_checks.h"
 
 namespace conclave::daemon {
 namespace {

@@ -7,6 +7,7 @@
 #include "daemon/tables/services.h"
 #include "daemon/tables/topic_index.h"
 #include "tests/unit/daemon_state/machine.h"
+#include "tests/unit/daemon_state/visit_checks.h"
 
 namespace conclave::daemon {
 namespace {

@@ -22,6 +22,7 @@
 #include "daemon/tables/services.h"
 #include "daemon/tables/sessions.h"
 #include "daemon/tables/topic_index.h"
+#include "tests/unit/daemon_state/visit_checks.h"
 
 namespace conclave::daemon {
 namespace {

@@ -57,17 +57,14 @@ TEST_F(OverlayTest, drop_forgets_everything) {
   overlay.drop();
   EXPECT_EQ(listing(), "a=1 ");
   EXPECT_EQ(overlay.changed_rows(), 0u);
-  EXPECT_EQ(overlay.changed_bytes(), 0u);
 }
 
 TEST_F(OverlayTest, counts_each_changed_row_once) {
   overlay.put("key", "12345");
   overlay.put("key", "123");
   EXPECT_EQ(overlay.changed_rows(), 1u);
-  EXPECT_EQ(overlay.changed_bytes(), 6u);
   overlay.erase("key");
   EXPECT_EQ(overlay.changed_rows(), 1u);
-  EXPECT_EQ(overlay.changed_bytes(), 3u);
 }
 
 TEST_F(OverlayTest, scan_stops_when_the_visitor_says_so) {
