@@ -16,7 +16,30 @@
 #include "api/model/coordinate.h"
 #include "api/model/kv.h"
 #include "api/model/prepared_query.h"
-#include "daemon/consul_snapshot/template_layouts.h"
+
+namespace conclave::api {
+
+/// Consul versions spell these field names differently, so both spellings are written.
+template <>
+struct MsgpackTable<AclTemplateVariables> {
+  static constexpr auto fields() {
+    using V = AclTemplateVariables;
+    return api::FieldTable{field(0, "Name", &V::name, Show::omit_empty),
+                           field(0, "name", &V::name, Show::omit_empty)};
+  }
+};
+
+template <>
+struct MsgpackTable<AclTemplatedPolicy> {
+  static constexpr auto fields() {
+    using P = AclTemplatedPolicy;
+    return api::FieldTable{field(0, "Datacenters", &P::datacenters, Show::omit_empty),
+                           field(0, "TemplateName", &P::template_name),
+                           field(0, "TemplateVariables", &P::variables, Show::omit_empty)};
+  }
+};
+
+}  // namespace conclave::api
 
 namespace conclave::daemon {
 

@@ -8,7 +8,6 @@
 #include "base/core/assert.h"
 #include "base/run/clock.h"
 #include "base/run/log.h"
-#include "daemon/store/page_usage.h"
 
 namespace conclave::daemon {
 namespace {
@@ -23,6 +22,22 @@ constexpr std::size_t flush_slice_bytes = 1 << 20;
 /// The recent rows also hold buffered rewrites and their own overhead. At this multiple of
 /// shared_commit_bytes they rarely cause a commit that would not happen without them.
 constexpr std::size_t recent_bytes_factor = 4;
+
+/// Fills in `data_bytes` and `file_bytes`, as `txn` sees them.
+Store::Usage page_usage(const Environment& environment, MDB_txn* txn) {
+  Store::Usage usage;
+  for (const unsigned database : {environment.rows(), environment.chunks(), environment.meta()}) {
+    MDB_stat stat{};
+    if (mdb_stat(txn, database, &stat) == 0) {
+      usage.data_bytes += (stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages) *
+                          std::uint64_t{stat.ms_psize};
+    }
+  }
+  MDB_envinfo info{};
+  mdb_env_info(environment.handle(), &info);
+  usage.file_bytes = (info.me_last_pgno + 1) * lmdb_page_bytes;
+  return usage;
+}
 
 }  // namespace
 
