@@ -17,7 +17,7 @@
 #include "daemon/tables/history/retention.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/locks.h"
-#include "daemon/tables/restore/aftermath.h"
+#include "daemon/tables/restore_aftermath.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/services.h"
 #include "daemon/tables/zookeeper/nodes.h"

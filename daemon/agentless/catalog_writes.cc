@@ -11,7 +11,7 @@
 #include "daemon/agentless/definitions.h"
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/obstacles.h"
-#include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/check_definitions.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/services.h"

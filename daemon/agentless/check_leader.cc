@@ -16,12 +16,12 @@
 #include "base/run/stall_meter.h"
 #include "daemon/agentless/catalog_writes.h"
 #include "daemon/agentless/definitions.h"
-#include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/check_definitions.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/nodes.h"
-#include "daemon/tables/removals/unfinished.h"
 #include "daemon/tables/row.h"
+#include "daemon/tables/unfinished_removals.h"
 
 namespace conclave::daemon::agentless {
 namespace {

@@ -9,7 +9,7 @@
 #include "daemon/agentless/operations.h"
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/path.h"
-#include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/check_definitions.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/services.h"

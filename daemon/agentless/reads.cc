@@ -7,15 +7,15 @@
 #include "daemon/request/authorization/command_permissions.h"
 #include "daemon/request/path.h"
 #include "daemon/request/read.h"
-#include "daemon/request/removals/wait.h"
+#include "daemon/request/removal_wait.h"
 #include "daemon/request/watch/awaited_evaluation.h"
-#include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/check_definitions.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/history/catalog_versions.h"
 #include "daemon/tables/key.h"
-#include "daemon/tables/removals/unfinished.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/services.h"
+#include "daemon/tables/unfinished_removals.h"
 
 namespace conclave::daemon::agentless {
 namespace {

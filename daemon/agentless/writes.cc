@@ -18,7 +18,7 @@
 #include "daemon/request/path.h"
 #include "daemon/request/write.h"
 #include "daemon/state/agentless.h"
-#include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/check_definitions.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/meta.h"
 

@@ -19,7 +19,7 @@
 #include "daemon/backup/destination.h"
 #include "daemon/backup/guarded_store.h"
 #include "daemon/state/state_machine.h"
-#include "daemon/tables/restore/aftermath.h"
+#include "daemon/tables/restore_aftermath.h"
 #include "daemon/tables/single_rows.h"
 
 namespace conclave::daemon {

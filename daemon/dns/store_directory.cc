@@ -8,8 +8,8 @@
 #include "base/run/run_on.h"
 #include "daemon/dns/look.h"
 #include "daemon/replica/replica.h"
-#include "daemon/request/removals/wait.h"
-#include "daemon/tables/removals/guard.h"
+#include "daemon/request/removal_wait.h"
+#include "daemon/tables/removal_guard.h"
 
 namespace conclave::daemon {
 namespace {

@@ -17,9 +17,9 @@
 #include "daemon/tables/key.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/meta.h"
-#include "daemon/tables/removals/unfinished.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/topic_index.h"
+#include "daemon/tables/unfinished_removals.h"
 
 namespace conclave::daemon {
 namespace {

@@ -17,7 +17,7 @@
 #include "daemon/http/pick_choice.h"
 #include "daemon/http/read.h"
 #include "daemon/read/health_read.h"
-#include "daemon/request/removals/wait.h"
+#include "daemon/request/removal_wait.h"
 
 namespace conclave::daemon {
 namespace {

@@ -20,7 +20,7 @@
 #include "daemon/request/authorization/value_permissions.h"
 #include "daemon/request/mirrored.h"
 #include "daemon/request/prepared_queries.h"
-#include "daemon/request/removals/wait.h"
+#include "daemon/request/removal_wait.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/prepared_queries.h"
 #include "daemon/tables/topic_index.h"

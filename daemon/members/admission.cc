@@ -13,7 +13,7 @@
 #include "daemon/members/quorum/dead_servers.h"
 #include "daemon/members/quorum/quorum_guard.h"
 #include "daemon/replica/call_leader.h"
-#include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/check_definitions.h"
 #include "daemon/tables/members.h"
 #include "daemon/tables/meta.h"
 #include "raft/core/configuration.h"

@@ -12,7 +12,7 @@
 #include "daemon/replica/replica.h"
 #include "daemon/tables/members.h"
 #include "daemon/tables/meta.h"
-#include "daemon/tables/restore/aftermath.h"
+#include "daemon/tables/restore_aftermath.h"
 
 namespace conclave::daemon {
 namespace {

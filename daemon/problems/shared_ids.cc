@@ -6,8 +6,8 @@
 
 #include "api/model/agentless.h"
 #include "daemon/problems/state_scan.h"
-#include "daemon/tables/agentless/check_definitions.h"
 #include "daemon/tables/changes.h"
+#include "daemon/tables/check_definitions.h"
 #include "daemon/tables/history/catalog_versions.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/row.h"

@@ -22,7 +22,7 @@
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/once.h"
 #include "daemon/tables/queues.h"
-#include "daemon/tables/restore/aftermath.h"
+#include "daemon/tables/restore_aftermath.h"
 #include "daemon/tables/services.h"
 
 namespace conclave::daemon::problems {

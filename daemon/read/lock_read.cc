@@ -8,7 +8,7 @@
 #include "base/core/utc.h"
 #include "daemon/tables/locks.h"
 #include "daemon/tables/meta.h"
-#include "daemon/tables/restore/aftermath.h"
+#include "daemon/tables/restore_aftermath.h"
 #include "daemon/tables/row.h"
 
 namespace conclave::daemon {

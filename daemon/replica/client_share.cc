@@ -6,7 +6,7 @@
 
 #include "base/run/log.h"
 #include "base/run/sharing/client_account.h"
-#include "daemon/state/cost/command_cost.h"
+#include "daemon/state/command_cost.h"
 
 namespace conclave::daemon {
 namespace {

@@ -8,7 +8,7 @@
 #include "base/core/assert.h"
 #include "base/core/bytes.h"
 #include "base/core/thresholds.h"
-#include "daemon/state/cost/command_cost.h"
+#include "daemon/state/command_cost.h"
 
 namespace conclave::daemon {
 namespace {

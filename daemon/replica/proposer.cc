@@ -15,7 +15,7 @@
 #include "base/run/sharing/client_account.h"
 #include "daemon/replica/client_share.h"
 #include "daemon/replica/command_size.h"
-#include "daemon/state/cost/command_cost.h"
+#include "daemon/state/command_cost.h"
 #include "daemon/state/state_machine.h"
 
 namespace conclave::daemon {

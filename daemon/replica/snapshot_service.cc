@@ -12,7 +12,7 @@
 #include "daemon/snapshot/snapshot_writer.h"
 #include "daemon/state/restore/restamping.h"
 #include "daemon/store/damage.h"
-#include "daemon/tables/removals/unfinished.h"
+#include "daemon/tables/unfinished_removals.h"
 #include "raft/core/configuration.h"
 
 namespace conclave::daemon {

@@ -13,10 +13,10 @@
 #include "daemon/request/key_quotas.h"
 #include "daemon/state/kv.h"
 #include "daemon/state/state_machine.h"
-#include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/check_definitions.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/kv.h"
-#include "daemon/tables/restore/aftermath.h"
+#include "daemon/tables/restore_aftermath.h"
 #include "daemon/tables/row.h"
 
 namespace conclave::daemon {

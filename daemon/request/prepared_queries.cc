@@ -6,7 +6,7 @@
 #include "daemon/request/read.h"
 #include "daemon/request/write.h"
 #include "daemon/tables/acl.h"
-#include "daemon/tables/removals/guard.h"
+#include "daemon/tables/removal_guard.h"
 
 namespace conclave::daemon {
 

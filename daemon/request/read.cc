@@ -12,7 +12,7 @@
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/meta.h"
-#include "daemon/tables/removals/guard.h"
+#include "daemon/tables/removal_guard.h"
 
 namespace conclave::daemon {
 

@@ -7,7 +7,7 @@
 #include "daemon/request/path.h"
 #include "daemon/request/read.h"
 #include "daemon/state/state_machine.h"
-#include "daemon/tables/removals/guard.h"
+#include "daemon/tables/removal_guard.h"
 
 namespace conclave::daemon {
 

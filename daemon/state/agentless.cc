@@ -13,7 +13,7 @@
 #include "daemon/state/node.h"
 #include "daemon/state/removal.h"
 #include "daemon/state/service.h"
-#include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/check_definitions.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/row.h"

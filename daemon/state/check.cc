@@ -7,7 +7,7 @@
 #include "base/core/text.h"
 #include "daemon/state/node.h"
 #include "daemon/state/service.h"
-#include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/check_definitions.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/services.h"
 

@@ -7,14 +7,14 @@
 
 #include "base/core/thresholds.h"
 #include "daemon/state/backup.h"
+#include "daemon/state/command_cost.h"
 #include "daemon/state/commands.h"
-#include "daemon/state/cost/command_cost.h"
 #include "daemon/state/removal.h"
 #include "daemon/tables/history/retention.h"
 #include "daemon/tables/key.h"
-#include "daemon/tables/removals/unfinished.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/single_rows.h"
+#include "daemon/tables/unfinished_removals.h"
 
 namespace conclave::daemon {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "base/core/thresholds.h"
 #include "daemon/state/check.h"
-#include "daemon/state/cost/command_cost.h"
+#include "daemon/state/command_cost.h"
 #include "daemon/state/history.h"
 #include "daemon/state/kv.h"
 #include "daemon/state/locks/lock.h"
@@ -24,10 +24,10 @@
 #include "daemon/tables/kv.h"
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/prepared_queries.h"
-#include "daemon/tables/removals/unfinished.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/services.h"
 #include "daemon/tables/sessions.h"
+#include "daemon/tables/unfinished_removals.h"
 
 namespace conclave::daemon {
 namespace {

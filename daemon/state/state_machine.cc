@@ -11,7 +11,7 @@
 #include "daemon/tables/history/catalog_versions.h"
 #include "daemon/tables/locks.h"
 #include "daemon/tables/meta.h"
-#include "daemon/tables/removals/guard.h"
+#include "daemon/tables/removal_guard.h"
 #include "daemon/tables/row.h"
 
 namespace conclave::daemon {

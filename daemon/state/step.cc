@@ -6,7 +6,7 @@
 
 #include "base/core/text.h"
 #include "base/core/thresholds.h"
-#include "daemon/state/cost/command_cost.h"
+#include "daemon/state/command_cost.h"
 #include "daemon/state/trimming.h"
 #include "daemon/tables/history/catalog_versions.h"
 #include "daemon/tables/history/legacy_changes.h"

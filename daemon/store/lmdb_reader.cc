@@ -6,7 +6,7 @@
 
 #include "base/run/log.h"
 #include "daemon/store/lmdb_rows.h"
-#include "daemon/store/threads/uncommitted.h"
+#include "daemon/store/uncommitted.h"
 
 namespace conclave::daemon {
 

@@ -12,7 +12,7 @@
 #include "daemon/store/lmdb_rows.h"
 #include "daemon/store/online_copy.h"
 #include "daemon/store/store.h"
-#include "daemon/store/threads/uncommitted.h"
+#include "daemon/store/uncommitted.h"
 #include "daemon/store/write_buffer.h"
 
 namespace conclave::daemon {

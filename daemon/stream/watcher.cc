@@ -9,7 +9,7 @@
 #include "daemon/request/contact.h"
 #include "daemon/request/read.h"
 #include "daemon/tables/meta.h"
-#include "daemon/tables/removals/unfinished.h"
+#include "daemon/tables/unfinished_removals.h"
 
 namespace conclave::daemon {
 

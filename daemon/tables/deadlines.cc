@@ -5,7 +5,7 @@
 #include "base/core/bytes.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/locks.h"
-#include "daemon/tables/restore/aftermath.h"
+#include "daemon/tables/restore_aftermath.h"
 #include "daemon/tables/row.h"
 
 namespace conclave::daemon {

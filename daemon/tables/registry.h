@@ -29,7 +29,7 @@ enum class RowDecoding : std::uint8_t {
 /// The column `removal` says how a read finds out that a removal in steps will change a row.
 enum class AtRemoval : std::uint8_t {
   direct,   ///< The removal names the row, or no reader of the row needs to wait.
-  guarded,  ///< The row follows another object; removals/unfinished.cc has a case for the table.
+  guarded,  ///< The row follows another object; unfinished_removals.cc has a case for the table.
 };
 
 /// The column `backup` says whether a backup has the rows.

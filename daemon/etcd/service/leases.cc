@@ -12,7 +12,7 @@
 #include "daemon/etcd/service/reading.h"
 #include "daemon/etcd/service/writing.h"
 #include "daemon/request/authorization/permissions.h"
-#include "daemon/request/removals/wait.h"
+#include "daemon/request/removal_wait.h"
 #include "daemon/tables/etcd/leases.h"
 
 namespace conclave::daemon::etcd {

@@ -13,7 +13,7 @@
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/path.h"
 #include "daemon/request/write.h"
-#include "daemon/state/cost/command_cost.h"
+#include "daemon/state/command_cost.h"
 #include "daemon/state/etcd/changes.h"
 #include "daemon/state/restore/grace.h"
 

@@ -10,7 +10,7 @@
 #include "base/run/run_together.h"
 #include "daemon/members/leader_duties.h"
 #include "daemon/tables/members.h"
-#include "daemon/tables/restore/aftermath.h"
+#include "daemon/tables/restore_aftermath.h"
 
 namespace conclave::daemon {
 namespace {

@@ -7,7 +7,7 @@
 #include "daemon/tables/key.h"
 #include "daemon/tables/members.h"
 #include "daemon/tables/nodes.h"
-#include "daemon/tables/restore/aftermath.h"
+#include "daemon/tables/restore_aftermath.h"
 #include "daemon/tables/row.h"
 
 namespace conclave::daemon {

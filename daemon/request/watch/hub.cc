@@ -18,11 +18,11 @@
 #include "base/run/sharing/client_account.h"
 #include "base/run/sleep.h"
 #include "daemon/request/metered_rows.h"
-#include "daemon/request/removals/wait.h"
+#include "daemon/request/removal_wait.h"
 #include "daemon/request/watch/client_lanes.h"
 #include "daemon/request/watch/topic_index.h"
 #include "daemon/tables/meta.h"
-#include "daemon/tables/removals/guard.h"
+#include "daemon/tables/removal_guard.h"
 
 namespace conclave::daemon {
 

@@ -16,7 +16,7 @@
 #include "api/etcd/kv.h"
 #include "daemon/command/command.h"
 #include "daemon/state/step.h"
-#include "daemon/tables/restore/aftermath.h"
+#include "daemon/tables/restore_aftermath.h"
 
 namespace conclave::daemon {
 

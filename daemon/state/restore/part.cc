@@ -16,7 +16,7 @@
 #include "base/core/text.h"
 #include "daemon/tables/etcd/versions.h"
 #include "daemon/tables/kv.h"
-#include "daemon/tables/removals/unfinished.h"
+#include "daemon/tables/unfinished_removals.h"
 #include "daemon/tables/zookeeper/nodes.h"
 
 namespace conclave::daemon {

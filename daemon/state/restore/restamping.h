@@ -85,7 +85,7 @@ class Restamping {
 
   // These two are known once all rows before Table::grace_periods were seen.
   GraceTimes grace_times() const;
-  /// The rows of daemon/tables/restore/aftermath.h, in any order.
+  /// The rows of daemon/tables/restore_aftermath.h, in any order.
   RowList aftermath() const;
 
  private:

@@ -9,7 +9,7 @@
 #include <span>
 
 #include "daemon/command/command.h"
-#include "daemon/state/cost/command_cost.h"
+#include "daemon/state/command_cost.h"
 #include "daemon/store/rows.h"
 #include "daemon/tables/zookeeper/clients.h"
 

@@ -6,7 +6,7 @@
 
 #include "api/zookeeper/jute.h"
 #include "api/zookeeper/reply.h"
-#include "daemon/tables/removals/unfinished.h"
+#include "daemon/tables/unfinished_removals.h"
 #include "daemon/tables/zookeeper/clients.h"
 
 namespace conclave::daemon::zookeeper {

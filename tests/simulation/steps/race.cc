@@ -12,7 +12,7 @@
 #include "daemon/tables/deadlines.h"
 #include "daemon/tables/etcd/keyspace.h"
 #include "daemon/tables/key.h"
-#include "daemon/tables/removals/guard.h"
+#include "daemon/tables/removal_guard.h"
 #include "daemon/tables/row.h"
 #include "tests/simulation/steps/views.h"
 #include "tests/simulation/steps/workload.h"

@@ -5,7 +5,7 @@
 #include "api/model/agentless.h"
 #include "daemon/agentless/definitions.h"
 #include "daemon/state/agentless.h"
-#include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/check_definitions.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/services.h"

@@ -2,7 +2,7 @@
 
 #include "base/run/sharing/client_account.h"
 #include "daemon/replica/client_share.h"
-#include "daemon/state/cost/command_cost.h"
+#include "daemon/state/command_cost.h"
 #include "tests/unit/daemon_replica/fixture.h"
 
 namespace conclave::daemon::fair_share_test {

@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/check_definitions.h"
 #include "daemon/tables/checks.h"
 #include "tests/unit/daemon_state/large_state.h"
 

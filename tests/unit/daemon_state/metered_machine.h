@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "daemon/state/cost/command_cost.h"
+#include "daemon/state/command_cost.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/store/rows.h"
 

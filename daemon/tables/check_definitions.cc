@@ -1,4 +1,4 @@
-#include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/check_definitions.h"
 
 #include "api/model/agentless.h"
 #include "base/core/hash.h"

@@ -4,7 +4,7 @@
 ///
 /// A removal takes effect with its first command. Every other row, present or absent, is already as
 /// it will be after the last one. So a request that meets none of these rows sees the whole
-/// removal, and a request that meets one must wait (guard.h).
+/// removal, and a request that meets one must wait (removal_guard.h).
 ///
 /// Apply depends on these rules from atomic_steps_level on, so they are part of the log's format.
 

@@ -1,4 +1,4 @@
-#include "daemon/tables/removals/guard.h"
+#include "daemon/tables/removal_guard.h"
 
 #include "daemon/tables/key.h"
 

@@ -1,4 +1,4 @@
-#include "daemon/state/cost/command_cost.h"
+#include "daemon/state/command_cost.h"
 
 #include <algorithm>
 #include <set>
@@ -9,7 +9,7 @@
 #include "base/core/text.h"
 #include "daemon/state/etcd/compares.h"
 #include "daemon/state/zookeeper/cost.h"
-#include "daemon/tables/agentless/check_definitions.h"
+#include "daemon/tables/check_definitions.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/etcd/versions.h"
 #include "daemon/tables/federation.h"

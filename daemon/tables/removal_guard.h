@@ -1,13 +1,13 @@
 #pragma once
 
-/// Rows that notice when a request meets an unfinished removal (unfinished.h). The request's result
-/// is then discarded, and the request runs again after that job. So no query and no command has to
-/// declare what it touches.
+/// Rows that notice when a request meets an unfinished removal (unfinished_removals.h). The
+/// request's result is then discarded, and the request runs again after that job. So no query and
+/// no command has to declare what it touches.
 
 #include <cstdint>
 
 #include "daemon/store/rows.h"
-#include "daemon/tables/removals/unfinished.h"
+#include "daemon/tables/unfinished_removals.h"
 
 namespace conclave::daemon {
 

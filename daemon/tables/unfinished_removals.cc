@@ -1,4 +1,4 @@
-#include "daemon/tables/removals/unfinished.h"
+#include "daemon/tables/unfinished_removals.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "daemon/store/threads/uncommitted.h"
+#include "daemon/store/uncommitted.h"
 
 #include <lmdb.h>
 

@@ -20,7 +20,7 @@
 #include <string_view>
 
 #include "daemon/store/environment.h"
-#include "daemon/store/threads/recent_rows.h"
+#include "daemon/store/recent_rows.h"
 #include "daemon/store/write_buffer.h"
 
 namespace conclave::daemon {

@@ -1,4 +1,4 @@
-#include "daemon/tables/restore/aftermath.h"
+#include "daemon/tables/restore_aftermath.h"
 
 #include <algorithm>
 #include <utility>

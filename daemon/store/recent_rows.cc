@@ -1,4 +1,4 @@
-#include "daemon/store/threads/recent_rows.h"
+#include "daemon/store/recent_rows.h"
 
 #include <algorithm>
 #include <bit>

@@ -1,4 +1,4 @@
-#include "daemon/request/removals/wait.h"
+#include "daemon/request/removal_wait.h"
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-/// How a read waits for a removal that it has met (daemon/tables/removals/guard.h). Any loop.
+/// How a read waits for a removal that it has met (daemon/tables/removal_guard.h). Any loop.
 
 #include <chrono>
 #include <cstdint>
