@@ -10,22 +10,13 @@
 namespace conclave::daemon {
 
 std::string table_name_of(std::string_view key) {
-  if (key.empty()) return "unknown";
-  switch (static_cast<Table>(key.front())) {
-#define CONCLAVE_TABLE_NAME(tag, name, type, count, restore, row) \
-  case Table::name:                                               \
-    return #name;
-    CONCLAVE_TABLES(CONCLAVE_TABLE_NAME)
-#undef CONCLAVE_TABLE_NAME
-  }
-  return "unknown";
+  const TableInfo* info = key.empty() ? nullptr : table_of(key);
+  return std::string(info == nullptr ? "unknown" : info->name);
 }
 
 bool may_hold_secret(std::string_view key) {
-  if (key.empty() || table_of(key) == nullptr) return true;
-  const auto table = static_cast<Table>(key.front());
-  return table == Table::acl_secrets || table == Table::zookeeper_ids || table == Table::requests ||
-         table == Table::consul_records;
+  const TableInfo* info = key.empty() ? nullptr : table_of(key);
+  return info == nullptr || info->key == KeySecrecy::secret;
 }
 
 std::string shown_key(std::string_view key) {
