@@ -6,8 +6,6 @@
 #include "api/zookeeper/reply.h"
 #include "base/core/assert.h"
 #include "base/core/bytes.h"
-#include "base/core/thresholds.h"
-#include "daemon/state/zookeeper/cost.h"
 #include "daemon/zookeeper/connection/connections.h"
 
 namespace conclave::daemon::zookeeper {
@@ -42,6 +40,26 @@ Connection::Connection(Connections& owner, std::uint64_t id, Client client,
       accepted_at_(host_.now()),
       heard_at_(accepted_at_) {}
 
+void Connection::enter(Phase next) {
+  using enum Phase;
+  using enum Phase;
+  constexpr std::pair<Phase, Phase> allowed[] = {
+      {handshake, joining}, {joining, serving}, {joining, ending}, {serving, ending}};
+  CONCLAVE_ASSERT(next == closed ? phase_ != closed
+                                 : std::ranges::count(allowed, std::pair(phase_, next)) == 1);
+  phase_ = next;
+}
+
+/// A large read that is with the host can ask for a tick while the connection awaits one.
+void Connection::enter(Wait next) {
+  using enum Wait;
+  constexpr std::pair<Wait, Wait> allowed[] = {
+      {none, tick},  {none, check}, {none, sync}, {tick, none},        {tick, tick},
+      {check, none}, {check, tick}, {sync, none}, {sync, failed_sync}, {failed_sync, sync}};
+  CONCLAVE_ASSERT(std::ranges::count(allowed, std::pair(wait_, next)) == 1);
+  wait_ = next;
+}
+
 void Connection::wake() {
   if (on_progress_) owner_.schedule(*this);
 }
@@ -60,13 +78,13 @@ void Connection::receive(std::string_view bytes) {
   if (consumed_ > input_.size() / 2) input_.erase(0, std::exchange(consumed_, 0));
   input_.append(bytes);
   heard_at_ = host_.now();
-  needs_renewal_ = true;
+  renewal_.request();
   wake();
 }
 
 void Connection::end_input() {
   has_input_ended_ = true;
-  batch_cancellation_.cancel();
+  batch_.cancellation().cancel();
   if (!is_closed()) wake();
 }
 
@@ -74,7 +92,7 @@ void Connection::take_output(std::string& into) {
   empty_buffer(into);
   if (is_closed() || unlogged_ > 0) return;
   if (output_.size() == 0) {
-    if (phase_ == Phase::ending && pending_.empty() && !is_behind()) close();
+    if (phase_ == Phase::ending && batch_.is_empty() && !is_behind()) close();
     return;
   }
   const Nanos now = host_.now();
@@ -96,7 +114,7 @@ Holdings Connection::holdings() const {
   const Watches::Usage watches = owner_.watches_.usage_of(id_);
   Holdings held{
       .output_bytes = output_.memory_bytes(),
-      .other_bytes = input_.size() + batch_bytes_ + watches.bytes + (long_ ? long_->bytes : 0),
+      .other_bytes = input_.size() + batch_.bytes() + watches.bytes + (long_ ? long_->bytes : 0),
       .watches = watches.watches};
   (output_.size() >= delivered_bytes_max ? held.output_bytes : held.other_bytes) +=
       backlog_.memory_bytes();
@@ -107,20 +125,19 @@ Holdings Connection::holdings() const {
 void Connection::tidy_memory() {
   if (input_.capacity() > 2 * input_.size()) input_.shrink_to_fit();
   if (output_.tail().capacity() > 2 * output_.tail().size()) output_.tail().shrink_to_fit();
-  if (batch_.writes.empty()) batch_.writes.shrink_to_fit();
+  batch_.shrink();
   backlog_.recount();
   if (output_.size() >= delivered_bytes_max) send_later();
 }
 
 void Connection::close() {
   if (is_closed()) return;
-  phase_ = Phase::closed;
+  enter(Phase::closed);
   wake();
   owner_.watches_.remove_all(id_);
   owner_.watches_.remove_all(id_ | stand_in_bit);
   if (owner_.of_session(session_) == this) owner_.by_session_.erase(session_);
-  batch_cancellation_.cancel();
-  pending_.clear();
+  batch_.abandon();
   joining_.reset();
   long_.reset();
   due_.clear();
@@ -130,7 +147,7 @@ void Connection::close() {
 
 void Connection::stop_serving() {
   if (phase_ < Phase::serving) return close();
-  if (phase_ == Phase::serving) phase_ = Phase::ending;
+  if (phase_ == Phase::serving) enter(Phase::ending);
   wake();
 }
 
@@ -140,24 +157,22 @@ void Connection::drop(Drop why, std::string_view sentence) {
 }
 
 bool Connection::takes_requests() const {
-  return (phase_ == Phase::handshake || phase_ == Phase::serving) && !is_batch_proposed_ &&
-         !sync_ && catch_up_ != CatchUp::running && !is_throttled_ &&
-         output_.size() < reply_backlog_bytes_max;
+  return (phase_ == Phase::handshake || phase_ == Phase::serving) && wait_ == Wait::none &&
+         batch_.state() == PendingBatch::State::open && output_.size() < reply_backlog_bytes_max;
 }
 
 /// False: advance() is called again in the client's next turn.
 bool Connection::take_turn() {
-  if (std::exchange(has_turn_, false)) return true;
-  if (awaits_turn_) return false;
-  if (host_.try_turn(client_)) return true;
-  awaits_turn_ = true;
+  if (turn_ == Turn::awaited) return false;
+  if (std::exchange(turn_, Turn::none) == Turn::granted || host_.try_turn(client_)) return true;
+  turn_ = Turn::awaited;
   host_.await_turn(client_, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (!self || self->is_closed()) return;
-    self->awaits_turn_ = false;
-    self->has_turn_ = true;
+    CONCLAVE_ASSERT(self->turn_ == Turn::awaited);
+    self->turn_ = Turn::granted;
     self->advance(self->host_.now() + run_time_max);
-    self->has_turn_ = false;
+    if (self->turn_ == Turn::granted) self->turn_ = Turn::none;
   });
   return false;
 }
@@ -226,7 +241,7 @@ void Connection::advance(Nanos until) {
     input_waits_since_.reset();
     pings_overtake_ = false;
   }
-  if (!pending_.empty() && !is_batch_proposed_) propose_batch();
+  if (!batch_.is_empty() && batch_.state() == PendingBatch::State::open) propose_batch();
   if (!on_progress_) return;
   if (is_closed()) return std::exchange(on_progress_, nullptr)();
   if (output_.size() >= delivered_bytes_max) send_later();
@@ -255,8 +270,8 @@ void Connection::consume(std::string_view frame) {
   searched_ -= std::min(searched_, length_bytes + frame.size());
   host_.count_request(client_);
   ++received_;
-  catch_up_ = CatchUp::none;
-  needs_renewal_ = true;
+  is_request_checked_ = false;
+  renewal_.request();
 }
 
 /// False: the request must wait.
@@ -268,15 +283,13 @@ bool Connection::take_request(std::string_view frame) {
   }
   const bool is_logged =
       request->problem == Code::ok && is_write(request->opcode) && !first_denied(*request);
-  const bool fits = pending_.size() < thresholds.zookeeper_batch_writes &&
-                    batch_bytes_ + frame.size() <= batch_bytes_max &&
-                    batch_rows_ + rows_of_ops(request->ops) <= batch_rows_max;
-  if (!pending_.empty() && !(is_logged && fits)) return false;
+  if (!batch_.is_empty() && !(is_logged && batch_.has_room_for(*request, frame.size())))
+    return false;
   if (!is_logged && (must_check_ticket(*request) || must_catch_up(*request))) return false;
   if (must_await_session_end(*request)) return false;
   Admission admission = admit(*request);
   if (!admission.is_admitted) {
-    is_throttled_ = true;
+    enter(Wait::tick);
     return false;
   }
   consume(frame);
@@ -284,7 +297,8 @@ bool Connection::take_request(std::string_view frame) {
   if (request->xid >= 0) activity_.xid = request->xid;
   ++(is_write(request->opcode) ? owner_.traffic_.writes : owner_.traffic_.reads);
   if (is_logged) {
-    add_write(std::move(*request), std::move(admission.audit), frame.size());
+    if (request->opcode == OpCode::close_session) enter(Phase::ending);
+    batch_.add(std::move(*request), frame.size(), std::move(admission.audit), host_.now());
     return true;
   }
   const std::optional<Code> code = answer(*request);

@@ -13,7 +13,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <list>
 #include <map>
@@ -28,16 +27,16 @@
 #include "daemon/zookeeper/connection/backlog.h"
 #include "daemon/zookeeper/connection/host.h"
 #include "daemon/zookeeper/connection/output.h"
+#include "daemon/zookeeper/connection/pending_batch.h"
+#include "daemon/zookeeper/connection/renewal.h"
 
 namespace conclave::daemon::zookeeper {
 
 class Connections;
 
-/// Beyond these, no more is read, no more is taken into one command, and no more is answered.
+/// Beyond so much waiting input, no more is read.
 inline constexpr std::size_t waiting_input_bytes_max = 1 << 20;
-inline constexpr std::size_t batch_bytes_max = 1 << 20;
-/// By rows_of_ops(), which is about three times what most writes take.
-inline constexpr std::uint64_t batch_rows_max = 3 * command_rows_max;
+/// Beyond so much unsent output, no more requests are answered.
 inline constexpr std::size_t reply_backlog_bytes_max = 1 << 20;
 /// Beyond so much output, events stay in the backlog, where watchers share them.
 inline constexpr std::size_t delivered_bytes_max = 64 << 10;
@@ -101,7 +100,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::uint64_t id() const { return id_; }
   std::uint64_t session() const { return session_; }  ///< 0 until the handshake is answered.
   Nanos timeout() const { return timeout_; }
-  std::size_t pending_writes() const { return pending_.size(); }
+  std::size_t pending_writes() const { return batch_.size(); }
   std::uint64_t received() const { return received_; }
   std::uint64_t sent() const { return sent_; }
   const Activity& activity() const { return activity_; }
@@ -114,16 +113,31 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// Marks the id of a watcher that holds the watch of a large read.
   static constexpr std::uint64_t stand_in_bit = std::uint64_t{1} << 63;
 
+  /// Every other phase can also go straight to `closed`.
   enum class Phase : std::uint8_t {
-    handshake,
-    joining,  ///< Waits until this server has applied its ZkConnect.
-    serving,
-    ending,  ///< Takes no more requests, and is closed when all is answered and sent.
+    handshake,  ///< The client has yet to send its first frame. Next: joining.
+    joining,  ///< This server has yet to apply the ZkConnect. Next: serving, or ending if expired.
+    serving,  ///< Next: ending, after closeSession, a bad request, the end of input or a drain.
+    ending,   ///< No more requests are taken. Next: closed, when all are answered and sent.
     closed,
   };
-  /// Whether this server has caught up with the leader, or has checked the Kerberos ticket, for the
-  /// next request in the input.
-  enum class CatchUp : std::uint8_t { none, running, done };
+  /// The reason why the next request is not taken. A proposed batch holds it back too.
+  enum class Wait : std::uint8_t {
+    none,  ///< Next: tick, check or sync.
+    /// The request was not admitted, or cannot be answered yet. Next: none, at the next tick.
+    tick,
+    /// The host catches up with the leader, or checks a Kerberos ticket, before the request is
+    /// decided. Next: none, or tick if there is no leader.
+    check,
+    sync,         ///< A sync is under way. Next: none after its reply, or failed_sync.
+    failed_sync,  ///< Next: sync, at the next tick.
+  };
+  /// The connection's place in the host's scheduler.
+  enum class Turn : std::uint8_t {
+    none,     ///< Next: awaited, if the host refuses a turn.
+    awaited,  ///< Next: granted.
+    granted,  ///< Next: none, when a step uses the turn or there is no step to take.
+  };
   struct Joining {
     ZkConnect command;
     std::string password;
@@ -133,15 +147,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
     std::optional<Outcome> outcome = {};
     std::unique_ptr<Audit> audit = nullptr;
     bool awaits_removal = false;  ///< The session has ended, and still has ephemeral nodes.
-  };
-  struct PendingWrite {
-    std::int32_t xid;
-    OpCode opcode;
-    std::vector<OpCode> parts;
-    Nanos began;
-    std::unique_ptr<Audit> audit;
-    std::size_t bytes;
-    std::uint64_t rows;
   };
   /// A reply that follows the events before `order`.
   struct DueReply {
@@ -179,6 +184,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   }
 
   // connection.cc
+  void enter(Phase next);
+  void enter(Wait next);
   void wake();
   void advance(Nanos until);
   bool take_step();
@@ -226,8 +233,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   // writes.cc
   std::optional<std::size_t> first_denied(const Request& request);
-  void add_write(Request request, std::unique_ptr<Audit> audit, std::size_t bytes);
   void propose_batch();
+  void retry_batch();
+  void send_batch();
   void answer_write(const Effect& effect, bool ends_batch);
 
   // reads.cc
@@ -263,10 +271,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
   const std::uint64_t id_;
   std::function<void()> on_progress_;
   Phase phase_ = Phase::handshake;
+  Wait wait_ = Wait::none;
+  Turn turn_ = Turn::none;
   bool is_ready_ = false;  ///< It is in the owner's queue.
   bool waits_to_send_ = false;
-  bool awaits_turn_ = false;
-  bool has_turn_ = false;  ///< The turn that it has waited for is unused.
   std::uint64_t received_ = 0;
   std::uint64_t sent_ = 0;
   Activity activity_;
@@ -278,7 +286,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool pings_overtake_ = false;  ///< Until the input is empty.
   std::unique_ptr<LongRequest> long_;
   bool has_input_ended_ = false;
-  bool is_throttled_ = false;  ///< Until the next tick.
   Backlog backlog_;
   std::list<DueReply> due_;
   Output output_;
@@ -288,7 +295,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::unique_ptr<const Permissions> permissions_;
   bool are_permissions_known_ = false;
   bool was_granted_ = false;
-  CatchUp catch_up_ = CatchUp::none;
+  bool is_request_checked_ = false;  ///< The next request has been through Wait::check.
   std::string sasl_nonce_;
   std::shared_ptr<KerberosLogin> kerberos_;          ///< While such a login is under way.
   std::map<std::string, std::string> sasl_secrets_;  ///< Those that it has proved, by user.
@@ -299,20 +306,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Nanos timeout_{};
   Nanos accepted_at_;
   Nanos heard_at_;
-  Nanos confirmed_from_{};  ///< When the last confirmed renewal began.
-  bool needs_renewal_ = false;
-  bool is_renewing_ = false;
-  bool has_renewal_failed_ = false;  ///< It is repeated at the next tick.
-  std::optional<Nanos> unconfirmed_since_;
+  Renewal renewal_;
 
-  ZkWrites batch_;
-  CancelToken batch_cancellation_;
-  std::size_t batch_bytes_ = 0;
-  std::uint64_t batch_rows_ = 0;
-  std::deque<PendingWrite> pending_;  ///< The writes of batch_ that are not answered yet.
-  bool is_batch_proposed_ = false;
-  bool needs_retry_ = false;  ///< Of the batch or the sync, at the next tick.
-  std::optional<std::pair<std::int32_t, std::string>> sync_;  ///< Its xid and path.
+  PendingBatch batch_;
+  std::pair<std::int32_t, std::string> sync_;  ///< The xid and path of the sync under way.
 };
 
 }  // namespace conclave::daemon::zookeeper

@@ -55,7 +55,8 @@ void Connection::count_new_events() {
 }
 
 void Connection::take_effect(const Effect& effect, bool ends_batch) {
-  if (effect.connection != batch_.connection) return close();  // Expired, or resumed elsewhere.
+  if (effect.connection != batch_.command().connection)
+    return close();  // Expired, or resumed elsewhere.
   if (effect.kind == Effect::Kind::connected) return;
   has_session_ended_ = effect.ends_session();
   if (effect.kind == Effect::Kind::expired) return;  // closeSession goes on in steps.

@@ -62,11 +62,11 @@ bool Connection::would_deny(const Request& request) {
 /// A request is denied only after this server has caught up, because the token or the rule may be
 /// new. It stays in the input meanwhile. If there is no leader, the next tick tries again.
 bool Connection::must_catch_up(const Request& request) {
-  if (catch_up_ == CatchUp::done || !would_deny(request)) return false;
-  catch_up_ = CatchUp::running;
+  if (is_request_checked_ || !would_deny(request)) return false;
+  enter(Wait::check);
   host_.catch_up(client_, then([this](const Result<void>& caught_up) {
-                   catch_up_ = caught_up ? CatchUp::done : CatchUp::none;
-                   is_throttled_ = !caught_up;
+                   is_request_checked_ = caught_up.has_value();
+                   enter(caught_up ? Wait::none : Wait::tick);
                  }));
   return true;
 }
@@ -125,14 +125,15 @@ Code Connection::authenticate(const Request& request) {
 bool Connection::must_check_ticket(const Request& request) {
   const bool begins_login = request.opcode == OpCode::sasl && request.problem == Code::ok &&
                             sasl_nonce_.empty() && kerberos_ == nullptr;
-  if (!begins_login || catch_up_ == CatchUp::done || !is_kerberos_ticket(request.credential) ||
+  if (!begins_login || is_request_checked_ || !is_kerberos_ticket(request.credential) ||
       request.credential.size() > ticket_bytes_max) {
     return false;
   }
-  catch_up_ = CatchUp::running;
+  enter(Wait::check);
   host_.accept_ticket(request.credential,
                       then([this](Result<std::shared_ptr<KerberosLogin>> login) {
-                        catch_up_ = CatchUp::done;
+                        is_request_checked_ = true;
+                        enter(Wait::none);
                         if (!login) refuse_login(login.error());
                         kerberos_ = std::move(login).value_or(nullptr);
                       }));

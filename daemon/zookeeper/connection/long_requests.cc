@@ -107,7 +107,7 @@ bool Connection::begin_large_read() {
   undo_large_read();
   if (host_.memory_of(client_).must_read_first || must_await_session_end(long_->kept->request)) {
     long_->is_with_host = false;
-    is_throttled_ = true;
+    enter(Wait::tick);
     return false;
   }
   if (answer_from_node()) return false;
@@ -147,7 +147,7 @@ void Connection::end_large_read(bool is_complete) {
   if (!is_complete && !took_long) {  // The host's queue is full.
     undo_large_read();
     long_->is_with_host = false;
-    is_throttled_ = true;
+    enter(Wait::tick);
     return;
   }
   KeptRequest& kept = *long_->kept;
@@ -181,7 +181,7 @@ void Connection::end_long_request(std::uint64_t zxid, Code code, SharedBytes bod
   }
   count_reply();
   finish_audit(std::move(ended->audit), code, 0);
-  needs_renewal_ = true;
+  renewal_.request();
 }
 
 }  // namespace conclave::daemon::zookeeper

@@ -1,6 +1,7 @@
 // The requests that a server answers from its own state.
 
 #include <algorithm>
+#include <utility>
 
 #include "api/zookeeper/jute.h"
 #include "api/zookeeper/reply.h"
@@ -32,7 +33,7 @@ std::optional<EventType> missed_event(std::size_t list, const std::optional<Node
 std::optional<Code> Connection::answer(const Request& request) {
   std::optional<Code> code = request.problem;
   if (code == Code::ok && request.opcode == OpCode::sync) {
-    sync_.emplace(request.xid, request.path);
+    sync_ = {request.xid, std::string(request.path)};
     synchronize();
     return code;
   }
@@ -93,7 +94,7 @@ bool Connection::must_await_session_end(const Request& request) {
   if (request.problem != Code::ok || !is_node_read(request.opcode)) return false;
   bool must_wait = false;
   host_.read([&](const ReadRows& rows) { must_wait = meets_session_end(rows, request); });
-  if (must_wait) is_throttled_ = true;
+  if (must_wait) enter(Wait::tick);
   return must_wait;
 }
 
@@ -185,15 +186,15 @@ bool Connection::restore_some_watches(const RestoredWatches& restored, Restoring
 }
 
 void Connection::synchronize() {
+  enter(Wait::sync);
   host_.catch_up(client_, then([this](const Result<void>& caught_up) {
-                   needs_retry_ = !caught_up;
-                   if (needs_retry_) return;
+                   if (!caught_up) return enter(Wait::failed_sync);
                    after_events([this, zxid = owner_.zxid_] {
-                     Reply reply(output_.tail(), sync_->first, zxid);
-                     append_buffer(output_.tail(), sync_->second);
+                     Reply reply(output_.tail(), sync_.first, zxid);
+                     append_buffer(output_.tail(), std::exchange(sync_.second, {}));
                      reply.end(Code::ok);
                      count_reply();
-                     sync_.reset();
+                     enter(Wait::none);
                    });
                  }));
 }

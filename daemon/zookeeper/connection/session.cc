@@ -39,8 +39,7 @@ void Connection::handshake(std::string_view frame) {
     return drop(Drop::limit, "its address has reached zookeeper.max_sessions_per_client");
   Admission admission;
   if (is_new) admission = admit({.opcode = OpCode::create_session});
-  is_throttled_ = !admission.is_admitted;
-  if (is_throttled_) return;
+  if (!admission.is_admitted) return enter(Wait::tick);
   const Options& options = owner_.options_;
   timeout_ = std::clamp<Nanos>(std::chrono::milliseconds(given->timeout_ms),
                                options.session_timeout_min, options.session_timeout_max);
@@ -54,7 +53,7 @@ void Connection::handshake(std::string_view frame) {
       .has_read_only_flag = given->has_read_only_flag,
       .audit = std::move(admission.audit)});
   consume(frame);
-  phase_ = Phase::joining;
+  enter(Phase::joining);
   if (given->last_zxid <= static_cast<std::int64_t>(owner_.zxid_)) return connect();
   host_.catch_up(vital_requester(), then([this](const Result<void>& caught_up) {
                    if (!caught_up) return close();
@@ -94,7 +93,7 @@ void Connection::join() {
     append_handshake_reply(output_.tail(), 0, 0, std::string(password_bytes, '\0'),
                            joining_->has_read_only_flag);
     has_session_ended_ = true;
-    phase_ = Phase::ending;
+    enter(Phase::ending);
     return;
   }
   if (owner_.zxid_ < outcome.revision) {
@@ -106,42 +105,35 @@ void Connection::join() {
   if (!row || row->connection != outcome.revision) return close();
   const std::unique_ptr<Joining> joined = std::move(joining_);
   if (joined->command.session == 0) owner_.count_session(row->id, client_.address);
-  session_ = batch_.session = row->id;
-  batch_.connection = row->connection;
+  session_ = row->id;
+  batch_.bind(row->id, row->connection);
   owner_.by_session_[session_] = this;
-  confirmed_from_ = joined->proposed_at;
+  renewal_.note_connect(joined->proposed_at);
   append_handshake_reply(output_.tail(), row->timeout_ms, session_, joined->password,
                          joined->has_read_only_flag);
   finish_audit(std::move(joined->audit), Code::ok, outcome.revision);
   host_.note_credentials(client_);
-  needs_renewal_ = true;
-  phase_ = Phase::serving;
+  renewal_.request();
+  enter(Phase::serving);
 }
 
 bool Connection::is_confirmed(Nanos now) const {
-  return has_session_ended_ || now < confirmed_from_ + timeout_ / 3;
+  return has_session_ended_ || now < renewal_.confirmed_from() + timeout_ / 3;
 }
 
 /// Only what the client sends keeps its session alive.
 void Connection::renew(Nanos now) {
-  if (!needs_renewal_ || is_renewing_ || session_ == 0 || has_session_ended_) return;
-  needs_renewal_ = false;
-  is_renewing_ = true;
-  if (!unconfirmed_since_) unconfirmed_since_ = now;
+  if (session_ == 0 || has_session_ended_ || !renewal_.try_begin(now)) return;
   host_.renew(session_, then([this, now](const Result<bool>& is_renewed) {
-                if (is_renewed && *is_renewed) {
-                  confirmed_from_ = now;
-                  unconfirmed_since_.reset();
-                  is_renewing_ = false;
-                } else {
-                  has_renewal_failed_ = true;
-                }
+                if (is_renewed && *is_renewed) return renewal_.confirm(now);
+                renewal_.fail();
               }));
 }
 
 void Connection::tick(Nanos now) {
-  if (std::exchange(is_throttled_, false)) {
-    needs_renewal_ = true;
+  if (wait_ == Wait::tick) {
+    enter(Wait::none);
+    renewal_.request();
     wake();
   }
   if (session_ == 0) {
@@ -154,26 +146,25 @@ void Connection::tick(Nanos now) {
     const bool is_overdue = now - *input_waits_since_ >= timeout_ / ping_delays_per_timeout;
     if (is_overdue && host_.lets_pings_overtake() && !std::exchange(pings_overtake_, true)) wake();
     // The server cannot hear a client that it does not read.
-    const bool waits_for_server = awaits_turn_ || (long_ != nullptr && long_->is_with_host);
-    if (waits_for_server && !has_input_ended_ && !wants_input()) needs_renewal_ = true;
+    const bool waits_for_server =
+        turn_ == Turn::awaited || (long_ != nullptr && long_->is_with_host);
+    if (waits_for_server && !has_input_ended_ && !wants_input()) renewal_.request();
   }
-  if (std::exchange(has_renewal_failed_, false)) {
-    is_renewing_ = false;
-    needs_renewal_ = true;
-  }
-  if (needs_renewal_ && !has_session_ended_) heard_at_ = now;
+  renewal_.tick();
+  if (renewal_.is_requested() && !has_session_ended_) heard_at_ = now;
   if (now - heard_at_ > 2 * timeout_) return close();  // Its expiry has not reached this server.
-  if (unconfirmed_since_ && now - *unconfirmed_since_ > timeout_ / 3)
+  if (renewal_.unconfirmed_for(now) > timeout_ / 3)
     return drop(Drop::unconfirmed, "no leader has confirmed its session");
   const bool is_late = now - accepted_at_ > introduction_time_max;
   if (is_late && !was_granted_ && permissions() != nullptr && !was_granted_) {
-    host_.propose(client_, ZkExpire{session_, batch_.connection}, [](const Result<Outcome>&) {});
+    host_.propose(client_, ZkExpire{session_, batch_.command().connection},
+                  [](const Result<Outcome>&) {});
     return drop(Drop::permission, "none of its identities has a `znode` permission");
   }
-  if (now - confirmed_from_ >= timeout_ / renewals_per_timeout) renew(now);
-  if (is_closed() || !std::exchange(needs_retry_, false)) return;
-  if (sync_) return synchronize();
-  if (!pending_.empty()) propose_batch();
+  if (now - renewal_.confirmed_from() >= timeout_ / renewals_per_timeout) renew(now);
+  if (is_closed()) return;
+  if (wait_ == Wait::failed_sync) return synchronize();
+  if (batch_.state() == PendingBatch::State::failed) retry_batch();
 }
 
 }  // namespace conclave::daemon::zookeeper
