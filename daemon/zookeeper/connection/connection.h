@@ -201,7 +201,14 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void finish_audit(std::unique_ptr<Audit> audit, Code code, std::uint64_t zxid);
   void count_reply();
 
-  // delivery.cc
+  void handshake(std::string_view frame);
+  void connect();
+  void join();
+  Requester vital_requester() const;
+  bool is_confirmed(Nanos now) const;
+  void renew(Nanos now);
+  void tick(Nanos now);
+
   bool is_behind() const { return !backlog_.is_empty() || !due_.empty(); }
   bool is_event_next() const;
   bool can_deliver() const;
@@ -211,34 +218,13 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void count_new_events();
   void take_effect(const Effect& effect, bool ends_batch);
 
-  // long_requests.cc
-  void begin_long_request(std::string_view frame, std::unique_ptr<Audit> audit);
-  void continue_long_request();
-  bool answer_from_node();
-  bool must_await_session_end(const Request& request);
-  bool begin_large_read();
-  void undo_large_read();
-  Code take_over_watch(Code code);
-  void end_large_read(bool is_complete);
-  void end_long_request(std::uint64_t zxid, Code code, SharedBytes body);
-
-  // session.cc
-  void handshake(std::string_view frame);
-  void connect();
-  void join();
-  Requester vital_requester() const;
-  bool is_confirmed(Nanos now) const;
-  void renew(Nanos now);
-  void tick(Nanos now);
-
-  // writes.cc
+  // requests.cc
   std::optional<std::size_t> first_denied(const Request& request);
   void propose_batch();
   void retry_batch();
   void send_batch();
   void answer_write(const Effect& effect, bool ends_batch);
 
-  // reads.cc
   /// nullopt: the request takes more than one turn, and nothing was done.
   std::optional<Code> answer(const Request& request);
   std::optional<Code> append_answer(const Request& request);
@@ -248,6 +234,16 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Code change_watches(const Request& request);
   bool restore_some_watches(const RestoredWatches& restored, Restoring& progress);
   void synchronize();
+
+  void begin_long_request(std::string_view frame, std::unique_ptr<Audit> audit);
+  void continue_long_request();
+  bool answer_from_node();
+  bool must_await_session_end(const Request& request);
+  bool begin_large_read();
+  void undo_large_read();
+  Code take_over_watch(Code code);
+  void end_large_read(bool is_complete);
+  void end_long_request(std::uint64_t zxid, Code code, SharedBytes body);
 
   // identities.cc
   /// nullptr: access control is off.
