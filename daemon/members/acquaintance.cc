@@ -72,7 +72,7 @@ Result<void> Discovery::note(const Introduction& said) {
   const NodeInfo& card = said.card;
   if (card.node.id == parts_.card().node.id) {
     if (card.rpc_address == parts_.card().rpc_address) return {};
-    if (!takes_part_) {
+    if (phase_ != Phase::taking_part) {
       return fail(ErrorCode::unavailable,
                   fmt::format("two processes run as server {} ({}), at {} and at {}, and neither "
                               "has joined yet: start one of them with an empty data directory",
@@ -141,7 +141,7 @@ std::set<std::string> Discovery::join_addresses() const {
 
 std::optional<bool> Discovery::reaches_without_leader(const std::string& id) const {
   const Nanos now = parts_.clock.boot_now();
-  const bool is_seeking = takes_part_ && !paused_ && !dormant_ && !knows_leader();
+  const bool is_seeking = phase_ == Phase::taking_part && !paused_ && !dormant_ && !knows_leader();
   if (!is_seeking || now - leader_seen_ < silent_after) return std::nullopt;
   if (id == parts_.card().node.id) return true;
   const auto known = known_.find(id);

@@ -33,9 +33,9 @@ Result<void> Discovery::check_copy() const {
 }
 
 void Discovery::begin_with_log() {
-  was_held_back_ = history_.holds_back();
-  if (was_held_back_) return;
+  if (history_.holds_back()) return enter(Phase::held_back);
   if (!has_moved()) return take_part();
+  enter(Phase::looking_for_twin);
   search_end_ = parts_.clock.boot_now() + search_time;
   log_info("server",
            "this server's address changed from {} to {}: checking that no other process runs as "
@@ -76,13 +76,13 @@ Task<void> Discovery::look_for_twin() {
   addresses.erase(std::ranges::unique(addresses).begin(), addresses.end());
   const Round round = co_await introduce_all(std::move(addresses));
   seeking_ = false;
-  if (!round.twin.empty() && may_have_twin() && !parts_.jobs.is_stopped())
+  if (!round.twin.empty() && phase_ == Phase::looking_for_twin && !parts_.jobs.is_stopped())
     refuse_for_good(round.twin);
 }
 
 /// Persists the refusal, because the original server may be unreachable at the next start.
 void Discovery::refuse_for_good(const std::string& why) {
-  paused_ = true;
+  enter(Phase::refused);
   log_error("server", "{}", why);
   const auto written = write_file_atomically(parts_.options.copy_path, why);
   if (!written) log_error("server", "{}", written.error().message);
@@ -90,7 +90,7 @@ void Discovery::refuse_for_good(const std::string& why) {
 }
 
 void Discovery::take_part() {
-  takes_part_ = true;
+  enter(Phase::taking_part);
   leader_seen_ = parts_.clock.boot_now();
   if (parts_.callbacks.take_part) parts_.callbacks.take_part();
   for (const auto& [id, known] : known_) notify_links(known.said.card);
@@ -98,7 +98,7 @@ void Discovery::take_part() {
 
 /// The recorded address may be stale, and can only be fixed once there is a leader.
 void Discovery::notify_links(const NodeInfo& info) const {
-  if (!takes_part_ || !info.is_initialised() || !parts_.callbacks.met) return;
+  if (phase_ != Phase::taking_part || !info.is_initialised() || !parts_.callbacks.met) return;
   parts_.callbacks.met(info.node.id, info.rpc_address);
 }
 

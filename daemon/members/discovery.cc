@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/model/record.h"
+#include "base/core/assert.h"
 #include "base/core/host_port.h"
 #include "base/net/join_batch.h"
 #include "base/run/condition.h"
@@ -39,6 +40,21 @@ std::string joined(const std::vector<std::string>& texts) {
 
 Discovery::Discovery(MembershipParts& parts) : parts_(parts) {}
 
+void Discovery::enter(Phase next) {
+  using enum Phase;
+  constexpr std::pair<Phase, Phase> allowed[] = {
+      {starting, without_log},  {starting, held_back},       {starting, looking_for_twin},
+      {starting, taking_part},  {without_log, taking_part},  {held_back, looking_for_twin},
+      {held_back, taking_part}, {looking_for_twin, refused}, {looking_for_twin, taking_part}};
+  CONCLAVE_ASSERT(std::ranges::count(allowed, std::pair(phase_, next)) == 1);
+  phase_ = next;
+}
+
+void Discovery::enter(Settling next) {
+  CONCLAVE_ASSERT(next == Settling::idle || next > settling_);
+  settling_ = next;
+}
+
 bool Discovery::is_admitted() const {
   const NodeInfo& card = parts_.card();
   if (!card.server) return !presented_.empty();
@@ -52,14 +68,14 @@ bool Discovery::knows_leader() const {
 
 void Discovery::tick() {
   if (paused_ || parts_.jobs.is_stopped()) return;
-  if (history_.holds_back()) return;
-  if (std::exchange(was_held_back_, false)) begin_with_log();
+  if (phase_ == Phase::starting || phase_ == Phase::refused || history_.holds_back()) return;
+  if (phase_ == Phase::held_back) begin_with_log();
   history_.tick();
-  if (may_have_twin()) return keep_looking_for_twin();
+  if (phase_ == Phase::looking_for_twin) return keep_looking_for_twin();
   const Nanos now = parts_.clock.boot_now();
   for (JoinList* list : {&start_join_, &retry_join_}) {
-    if (list->done || list->running || now < list->next_at) continue;
-    list->running = true;
+    if (list->state != JoinList::State::waiting || now < list->next_at) continue;
+    list->state = JoinList::State::trying;
     parts_.main.spawn("join", run_list(list, list == &start_join_));
   }
   if (dormant_) return;
@@ -69,15 +85,15 @@ void Discovery::tick() {
     next_seek_ = now + seek_period;
     parts_.main.spawn("membership", seek());
   }
-  if (!settled && parts_.options.look_up && retry_join_.done && !retry_join_.running &&
+  if (!settled && parts_.options.look_up && retry_join_.state == JoinList::State::done &&
       now >= retry_join_.next_at) {
-    retry_join_.running = true;
+    retry_join_.state = JoinList::State::refreshing;
     parts_.main.spawn("join", look_up_again());
   }
   const LeaderInfo leader = parts_.replica.leader();
   if (!settled || leader.is_leader || leader.leader_address.empty()) return;
   const std::string to = fmt::format("{} {}", leader.leader_id, leader.term);
-  if (to == presented_ || presenting_ || now < next_present_) return;
+  if (to == presented_ || settling_ == Settling::announcing || now < next_present_) return;
   next_present_ = now + present_period;
   parts_.main.spawn("membership", settle());
 }
@@ -128,19 +144,23 @@ void Discovery::tell_search(const Round& round) {
 Task<void> Discovery::settle() {
   // Such a server ignores the leader, so each join would only mark it alive until it fails again.
   if (parts_.replica.progress().has_split) co_return;
-  if (settling_ || paused_ || dormant_ || may_have_twin() || parts_.jobs.is_stopped()) co_return;
-  settling_ = true;
-  if (parts_.card().server && !parts_.card().is_initialised()) co_await find_cluster();
+  if (settling_ != Settling::idle || paused_ || dormant_ || may_have_twin() ||
+      parts_.jobs.is_stopped())
+    co_return;
+  if (parts_.card().server && !parts_.card().is_initialised()) {
+    enter(Settling::finding_cluster);
+    co_await find_cluster();
+  }
   if (parts_.card().is_initialised() || !parts_.card().server) {
+    enter(Settling::announcing);
     if (auto done = co_await present(); !done) say("presenting", done.error().message);
   }
-  settling_ = false;
+  enter(Settling::idle);
 }
 
 Task<Result<void>> Discovery::present() {
   const LeaderInfo leader = parts_.replica.leader();
   if (leader.is_leader) co_return Result<void>();
-  presenting_ = true;
   forget_silent();
   std::vector<std::string> addresses;
   if (!leader.leader_address.empty()) addresses.push_back(leader.leader_address);
@@ -157,7 +177,6 @@ Task<Result<void>> Discovery::present() {
       parts_.refused.note(parts_.card().node.node, done.error().message, parts_.clock.boot_now());
     }
   }
-  presenting_ = false;
   if (!done) co_return done;
   presented_ = fmt::format("{} {}", leader.leader_id, leader.term);
   said_.erase("presenting");
@@ -200,7 +219,6 @@ Task<Discovery::Round> Discovery::try_list(JoinList* list, bool once) {
     round = std::move(next);
   }
   round.failures.insert(round.failures.begin(), found.failures.begin(), found.failures.end());
-  list->running = false;
   list->next_at = parts_.clock.boot_now() + parts_.options.retry_interval;
   co_return round;
 }
@@ -208,6 +226,7 @@ Task<Discovery::Round> Discovery::try_list(JoinList* list, bool once) {
 /// The others may have started later than this server, or come back with new addresses.
 Task<void> Discovery::look_up_again() {
   const Round round = co_await try_list(&retry_join_, false);
+  retry_join_.state = JoinList::State::done;
   if (round.reached == 0 && !round.failures.empty()) say("lookup", joined(round.failures));
 }
 
@@ -216,7 +235,7 @@ Task<void> Discovery::run_list(JoinList* list, bool once) {
   const Round round = co_await try_list(list, once);
   const bool only_own = round.own > 0 && round.failures.empty();
   if (round.reached > 0 || only_own) {
-    list->done = true;
+    list->state = JoinList::State::done;
     log_info("agent",
              "Join cluster completed. Synced with initial agents: cluster=LAN "
              "num_agents={}",
@@ -226,18 +245,19 @@ Task<void> Discovery::run_list(JoinList* list, bool once) {
   }
   const std::string why = joined(round.failures);
   if (once) {
-    list->done = true;
+    list->state = JoinList::State::done;
     log_error("agent", "Error joining the cluster: {}", why);
     parts_.callbacks.give_up("Error joining the cluster: " + why);
     co_return;
   }
   ++list->failures;
   if (parts_.options.retry_max > 0 && list->failures > parts_.options.retry_max) {
-    list->done = true;
+    list->state = JoinList::State::done;
     log_error("agent", "max join retry exhausted, exiting: {}", why);
     parts_.callbacks.give_up("max join retry exhausted, exiting: " + why);
     co_return;
   }
+  list->state = JoinList::State::waiting;
   log_warn("agent", "Join cluster failed, will retry: cluster=LAN retry_interval={} error={}",
            format_duration(parts_.options.retry_interval), why);
 }

@@ -62,16 +62,43 @@ class Discovery {
   Task<Result<std::string>> on_bootstrap(std::string body);
 
  private:
+  /// How far this server is on its way to running Raft. No phase is entered twice.
+  enum class Phase : std::uint8_t {
+    /// start() has not read the data directory yet. Next: any phase but refused.
+    starting,
+    /// The server looks for a cluster, or founds one. Next: taking_part, once it has a log.
+    without_log,
+    /// The server has a log, but its cluster may be alive elsewhere (HistoryGuard).
+    /// Next: looking_for_twin or taking_part.
+    held_back,
+    /// The server's address differs from the one in its log, so it may run on a copy of another
+    /// server's data directory. Next: taking_part, or refused if the original answers.
+    looking_for_twin,
+    refused,      ///< The server is a copy, and its process exits.
+    taking_part,  ///< Raft runs. A node that is no server enters this phase at once.
+  };
+  /// The step at which settle() is. It runs once at a time.
+  enum class Settling : std::uint8_t {
+    idle,             ///< Next: finding_cluster without a log, otherwise announcing.
+    finding_cluster,  ///< Next: announcing if the server has got a log, otherwise idle.
+    announcing,       ///< The node asks the leader to admit it. Next: idle.
+  };
   /// A server that introduced itself.
   struct Known {
     Introduction said;
     Nanos at{};
   };
   struct JoinList {
+    enum class State : std::uint8_t {
+      waiting,     ///< Next: trying, at `next_at`.
+      trying,      ///< Next: done if a node answers or no attempt is left, otherwise waiting.
+      done,        ///< Next: refreshing, while the node is not admitted or has no leader.
+      refreshing,  ///< The addresses are looked up and tried again. Next: done.
+    };
+
     std::vector<std::string> addresses;
     std::vector<std::string> found;  ///< By the last lookup that found any.
-    bool done = true;
-    bool running = false;
+    State state = State::done;
     std::int64_t failures = 0;
     Nanos next_at{};
   };
@@ -99,7 +126,9 @@ class Discovery {
   bool has_moved() const;
   std::string recorded_address() const;
   /// It has a log, and has yet to find out whether it may use it.
-  bool may_have_twin() const { return !takes_part_ && parts_.card().is_initialised(); }
+  bool may_have_twin() const {
+    return phase_ != Phase::taking_part && parts_.card().is_initialised();
+  }
   void keep_looking_for_twin();
   Task<void> look_for_twin();
   void refuse_for_good(const std::string& why);
@@ -121,6 +150,8 @@ class Discovery {
   NewLog log_of(const BootstrapProposal& proposal) const;
 
   // discovery.cc
+  void enter(Phase next);
+  void enter(Settling next);
   bool is_admitted() const;
   bool knows_leader() const;
   Task<void> seek();
@@ -144,16 +175,15 @@ class Discovery {
   std::map<std::string, Nanos> answered_;    ///< When each join address last answered.
   std::map<std::string, std::string> said_;  ///< What was logged last, by subject.
   std::string last_tried_;  ///< The join address after which the next batch begins.
-  bool paused_ = false;
-  bool takes_part_ = false;  ///< Raft runs.
-  bool dormant_ = false;     ///< Has left, and nobody asked it to come back.
-  bool was_held_back_ = false;
-  bool has_sought_ = false;  ///< Has introduced itself to the join lists.
-  bool seeking_ = false;
-  bool settling_ = false;
-  bool presenting_ = false;
+  Phase phase_ = Phase::starting;
+  Settling settling_ = Settling::idle;
+  // These four are independent of the phase and of each other.
+  bool paused_ = false;      ///< The node is leaving its cluster.
+  bool dormant_ = false;     ///< The node left before this start, and was not asked to return.
+  bool seeking_ = false;     ///< A round of introductions is under way.
+  bool has_sought_ = false;  ///< The node has introduced itself to the join lists.
   Nanos next_seek_{};
-  Nanos search_end_{};  ///< While may_have_twin().
+  Nanos search_end_{};  ///< The earliest end of Phase::looking_for_twin.
   Nanos next_present_{};
   Nanos next_report_{};
   Nanos leader_seen_{};

@@ -230,7 +230,7 @@ Result<void> Discovery::become_member(NewLog log) {
   card.cluster_id = id_bytes(log.cluster_id);
   card.recovery_epoch = log.recovery_epoch;
   card.accepted = {};
-  takes_part_ = true;
+  if (card.server) enter(Phase::taking_part);
   promise_ = {};
   // With the log in place it must never be read again; every start with a log removes it too.
   if (auto removed = remove_file(parts_.options.promise_path); !removed) {
@@ -246,15 +246,16 @@ Result<void> Discovery::start() {
     for (const std::string& text : *written) {
       CONCLAVE_TRY_ASSIGN(std::string address, join_address(text, parts_.options.card.serf_port));
       list->addresses.push_back(std::move(address));
-      list->done = false;
+      list->state = JoinList::State::waiting;
     }
   }
-  if (parts_.options.look_up) retry_join_.done = false;
+  if (parts_.options.look_up) retry_join_.state = JoinList::State::waiting;
   NodeInfo& card = parts_.options.card;
   parts_.names.meet(card.node.id, card.node.node);
   leader_seen_ = parts_.clock.boot_now();
   last_found_ = leader_seen_;
-  const bool was_asked = !start_join_.done || !retry_join_.done;
+  const bool was_asked = start_join_.state == JoinList::State::waiting ||
+                         retry_join_.state == JoinList::State::waiting;
   const bool has_left = !parts_.options.left_path.empty() && path_exists(parts_.options.left_path);
   parts_.wants_in = was_asked || (has_left && parts_.options.rejoin_after_leave);
   dormant_ = has_left && !parts_.wants_in;
@@ -265,8 +266,11 @@ Result<void> Discovery::start() {
   }
   CONCLAVE_TRY(check_copy());
   CONCLAVE_TRY(history_.start());
-  takes_part_ = !card.server;
-  if (card.is_initialised()) begin_with_log();
+  if (card.is_initialised()) {
+    begin_with_log();
+  } else {
+    enter(card.server ? Phase::without_log : Phase::taking_part);
+  }
   if (card.is_initialised() || !card.server) return remove_file(parts_.options.promise_path);
   CONCLAVE_TRY_ASSIGN(auto kept, read_promise(parts_.options.promise_path));
   promise_ = kept.value_or(BootstrapPromise{.incarnation = random_id()});
