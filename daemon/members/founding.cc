@@ -10,7 +10,7 @@
 #include "base/run/log.h"
 #include "base/run/random.h"
 #include "daemon/members/bootstrap.h"
-#include "daemon/members/discovery.h"
+#include "daemon/members/cluster_join.h"
 
 namespace conclave::daemon {
 namespace {
@@ -26,7 +26,7 @@ UuidBytes random_id() { return id_from({random_bytes(UuidBytes{}.size())}); }
 
 }  // namespace
 
-Task<void> Discovery::find_cluster() {
+Task<void> ClusterJoin::find_cluster() {
   forget_silent();
   const std::vector<NodeInfo> cards = heard_servers();
   const NodeInfo* cluster = nullptr;
@@ -66,14 +66,14 @@ Task<void> Discovery::find_cluster() {
                                    .first = std::nullopt}));
 }
 
-std::vector<NodeInfo> Discovery::heard_servers() const {
+std::vector<NodeInfo> ClusterJoin::heard_servers() const {
   std::vector<NodeInfo> cards;
   cards.reserve(known_.size());
   for (const auto& [id, known] : known_) cards.push_back(known.said.card);
   return cards;
 }
 
-Task<void> Discovery::bootstrap_if_due() {
+Task<void> ClusterJoin::bootstrap_if_due() {
   if (!is_due_to_bootstrap_alone(heard_servers()) && !due_proposal(heard_servers())) co_return;
   if (!promise_.accepted) {
     const Result<void> is_first = co_await history_.check_bootstrap();
@@ -93,7 +93,7 @@ Task<void> Discovery::bootstrap_if_due() {
 
 /// Servers without bootstrap_expect are counted only when no new server has appeared for a while
 /// and the whole join list answers. Otherwise a cluster might exist, or form, out of sight.
-std::optional<BootstrapProposal> Discovery::due_proposal(std::span<const NodeInfo> heard) {
+std::optional<BootstrapProposal> ClusterJoin::due_proposal(std::span<const NodeInfo> heard) {
   const NodeInfo& card = parts_.card();
   auto proposal = proposal_due(card, promise_.accepted, heard, random_id());
   if (proposal || parts_.clock.boot_now() - last_found_ < news_time) return proposal;
@@ -104,7 +104,7 @@ std::optional<BootstrapProposal> Discovery::due_proposal(std::span<const NodeInf
   return std::nullopt;
 }
 
-Result<void> Discovery::check_join_list_answers() const {
+Result<void> ClusterJoin::check_join_list_answers() const {
   for (const std::string& address : join_addresses()) {
     if (address == parts_.card().rpc_address || answered_.contains(address)) continue;
     return fail(ErrorCode::unavailable,
@@ -117,12 +117,12 @@ Result<void> Discovery::check_join_list_answers() const {
 }
 
 /// Whether this server, which has no bootstrap_expect, may be a first member of a new cluster.
-Result<void> Discovery::check_may_fill_place() const {
+Result<void> ClusterJoin::check_may_fill_place() const {
   if (!parts_.options.is_rejoining) return check_join_list_answers();
   return fail(ErrorCode::exists, parts_.card().node.node + " is returning to an existing cluster");
 }
 
-bool Discovery::is_due_to_bootstrap_alone(std::span<const NodeInfo> heard) const {
+bool ClusterJoin::is_due_to_bootstrap_alone(std::span<const NodeInfo> heard) const {
   if (promise_.accepted) return false;
   if (parts_.card().bootstrap) return has_sought_ && is_first_of(parts_.card(), heard);
   if (!parts_.options.bootstraps_if_first) return false;
@@ -130,7 +130,7 @@ bool Discovery::is_due_to_bootstrap_alone(std::span<const NodeInfo> heard) const
   return parts_.clock.boot_now() - last_found_ >= patience && is_first_of(parts_.card(), heard);
 }
 
-Result<void> Discovery::bootstrap_alone() {
+Result<void> ClusterJoin::bootstrap_alone() {
   const NodeInfo& card = parts_.card();
   const BootstrapProposal alone{.cluster_id = id_bytes(random_id()),
                                 .datacenter = card.node.datacenter,
@@ -142,7 +142,7 @@ Result<void> Discovery::bootstrap_alone() {
 }
 
 /// All have to accept, this server first; a round that fails is begun again with the same proposal.
-Task<void> Discovery::found(BootstrapProposal proposal) {
+Task<void> ClusterJoin::found(BootstrapProposal proposal) {
   if (auto done = promise(proposal); !done) {
     say("promise", done.error().message);
     co_return;
@@ -176,7 +176,7 @@ Task<void> Discovery::found(BootstrapProposal proposal) {
 }
 
 /// Durable when it returns.
-Result<void> Discovery::promise(const BootstrapProposal& proposal) {
+Result<void> ClusterJoin::promise(const BootstrapProposal& proposal) {
   CONCLAVE_TRY(judge_proposal(parts_.card(), promise_.accepted, proposal));
   if (promise_.accepted || parts_.card().is_initialised()) return {};
   if (parts_.card().expect == 0) CONCLAVE_TRY(check_may_fill_place());
@@ -190,7 +190,7 @@ Result<void> Discovery::promise(const BootstrapProposal& proposal) {
   return {};
 }
 
-Task<Result<std::string>> Discovery::on_bootstrap(std::string body) {
+Task<Result<std::string>> ClusterJoin::on_bootstrap(std::string body) {
   const auto request = api::decode_record<BootstrapRequest>(body);
   if (!request) co_return std::unexpected(request.error());
   const BootstrapProposal& proposal = request->proposal;
@@ -213,14 +213,14 @@ Task<Result<std::string>> Discovery::on_bootstrap(std::string body) {
   co_return std::string();
 }
 
-NewLog Discovery::log_of(const BootstrapProposal& proposal) const {
+NewLog ClusterJoin::log_of(const BootstrapProposal& proposal) const {
   return {.cluster_id = id_from(proposal.cluster_id),
           .incarnation = promise_.incarnation,
           .recovery_epoch = 0,
           .first = first_configuration(proposal)};
 }
 
-Result<void> Discovery::become_member(NewLog log) {
+Result<void> ClusterJoin::become_member(NewLog log) {
   if (auto made = parts_.callbacks.initialise(log); !made) {
     log_error("server", "cannot write the log: {}", made.error().message);
     parts_.callbacks.give_up("cannot write the log: " + made.error().message);
@@ -240,7 +240,7 @@ Result<void> Discovery::become_member(NewLog log) {
 }
 
 /// Without a log: what was promised, or a new incarnation to make promises with.
-Result<void> Discovery::start() {
+Result<void> ClusterJoin::start() {
   for (const auto& [written, list] : {std::pair(&parts_.options.start_join, &start_join_),
                                       std::pair(&parts_.options.retry_join, &retry_join_)}) {
     for (const std::string& text : *written) {

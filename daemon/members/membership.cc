@@ -41,20 +41,20 @@ Membership::Membership(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers& handler
                        RaftControl& raft, Reader& reader, MembershipOptions options,
                        MembershipCallbacks callbacks)
     : parts_{jobs, rpc, replica, raft, reader, std::move(options), std::move(callbacks)},
-      discovery_(parts_),
+      cluster_join_(parts_),
       foreign_(parts_,
                [this] {
                  // The hello of a successor makes agents follow it.
                  return history().holds_back() ? std::set<std::string>()
-                                               : discovery_.join_addresses();
+                                               : cluster_join_.join_addresses();
                }),
       duties_(parts_),
       passing_(parts_, duties_.leases()) {
   handlers.add(introduce_rpc, [this](const api::RpcPeer& peer, std::string body) {
-    return discovery_.on_introduce(std::move(body), peer.may_serve);
+    return cluster_join_.on_introduce(std::move(body), peer.may_serve);
   });
   handlers.add(bootstrap_rpc, [this](api::RpcPeer, std::string body) {
-    return discovery_.on_bootstrap(std::move(body));
+    return cluster_join_.on_bootstrap(std::move(body));
   });
   handlers.add(join_rpc, [this](api::RpcPeer peer, std::string body) {
     return on_join(std::move(peer), std::move(body));
@@ -78,13 +78,13 @@ Membership::Membership(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers& handler
   });
   jobs.add({.name = "discovery", .period = tick_period, .run = [this] {
               tell_leader();
-              discovery_.tick();
+              cluster_join_.tick();
               return JobResult();
             }});
 }
 
 Result<void> Membership::start() {
-  CONCLAVE_TRY(discovery_.start());
+  CONCLAVE_TRY(cluster_join_.start());
   CONCLAVE_ASSERT(parts_.security != nullptr);
   return {};
 }
@@ -106,7 +106,7 @@ Task<T> Membership::on_main(Task<T> task) {
 }
 
 Task<Result<void>> Membership::join(std::string address) {
-  return on_main(discovery_.join(std::move(address)));
+  return on_main(cluster_join_.join(std::move(address)));
 }
 
 Task<Result<void>> Membership::leave() { return on_main(leave_on_main()); }
@@ -204,7 +204,7 @@ std::vector<api::Member> Membership::members() {
   const ReadSnapshot snapshot = parts_.reader.open();
   visit_members(snapshot.rows(), [&](const api::Member& member) {
     members.push_back(member);
-    const auto is_reached = discovery_.reaches_without_leader(member.id);
+    const auto is_reached = cluster_join_.reaches_without_leader(member.id);
     if (is_reached) show_reachability(members.back(), *is_reached);
     return true;
   });
@@ -222,7 +222,7 @@ bool Membership::is_only_voter() const {
 }
 
 Task<Result<void>> Membership::leave_on_main() {
-  discovery_.pause();
+  cluster_join_.pause();
   const NodeInfo& card = parts_.card();
   const bool belongs = !card.server || !parts_.raft.configuration().servers.empty();
   // The last one stops, and is what it was when it starts again.
@@ -235,7 +235,7 @@ Task<Result<void>> Membership::leave_on_main() {
   if (done && belongs && !stays && !parts_.options.left_path.empty()) {
     done = write_file_atomically(parts_.options.left_path, "left\n");
   }
-  if (!done) discovery_.resume();
+  if (!done) cluster_join_.resume();
   co_return done;
 }
 

@@ -29,7 +29,7 @@
 #include "api/rpc/rpc.h"
 #include "base/core/result.h"
 #include "base/run/loop.h"
-#include "daemon/members/discovery.h"
+#include "daemon/members/cluster_join.h"
 #include "daemon/members/foreign_servers.h"
 #include "daemon/members/leader_duties.h"
 #include "daemon/members/lease_passing.h"
@@ -75,7 +75,7 @@ class Membership final : public ClusterOperations {
   std::vector<api::Member> members();
   std::vector<ForeignServer> foreign_servers() const { return foreign_.list(); }
   std::size_t held_leases() { return duties_.leases().held(); }
-  HistoryGuard& history() { return discovery_.history(); }
+  HistoryGuard& history() { return cluster_join_.history(); }
   /// As configured: 1 with `bootstrap`, 0 if it is not set.
   std::uint64_t bootstrap_expect() const { return parts_.options.bootstrap_expect; }
   /// To be called for each incoming RPC connection; see ForeignServers::note_caller().
@@ -107,7 +107,7 @@ class Membership final : public ClusterOperations {
   std::string leader_elsewhere() const;
 
   MembershipParts parts_;
-  Discovery discovery_;
+  ClusterJoin cluster_join_;
   ForeignServers foreign_;
   LeaderDuties duties_;
   LeasePassing passing_;

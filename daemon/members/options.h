@@ -38,7 +38,7 @@ struct MembershipOptions {
   NodeInfo card;
   std::string promise_path;             ///< "<data_dir>/raft/bootstrap".
   std::string left_path;                ///< "<data_dir>/raft/left": left and not come back.
-  std::string copy_path;                ///< "<data_dir>/raft/copy": address_change.cc.
+  std::string copy_path;                ///< "<data_dir>/raft/copy": cluster_join.cc.
   std::string raft_directory;           ///< "<data_dir>/raft": history/note.h.
   raft::Configuration recorded;         ///< What the log says at the start; empty without one.
   std::vector<std::string> start_join;  ///< As written; tried once.

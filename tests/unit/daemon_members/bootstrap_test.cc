@@ -162,8 +162,8 @@ TEST(BootstrapFile, comes_back_and_no_damage_goes_unnoticed) {
   }
 }
 
-/// Servers, their disks, and a network that loses, repeats and delays. What Discovery does with the
-/// decisions, one step at a time, with a crash possible after each.
+/// Servers, their disks, and a network that loses, repeats and delays. What ClusterJoin does with
+/// the decisions, one step at a time, with a crash possible after each.
 class Founders {
  public:
   /// One server for each bootstrap_expect.

@@ -1,4 +1,4 @@
-#include "daemon/members/discovery.h"
+#include "daemon/members/cluster_join.h"
 
 #include <gtest/gtest.h>
 

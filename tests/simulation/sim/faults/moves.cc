@@ -11,7 +11,7 @@
 namespace conclave::sim {
 namespace {
 
-/// Duration of Discovery::look_for_twin().
+/// Duration of ClusterJoin::look_for_twin().
 constexpr SimTime search_time = 3 * seconds;
 /// Time allowed for an election after the last start.
 constexpr SimTime leader_within = 10 * seconds;
@@ -77,7 +77,7 @@ void World::move_some(const std::vector<SimServer*>& stopped) {
   }
 }
 
-/// The copy cannot reach the original; otherwise it would exit (Discovery::look_for_twin()).
+/// The copy cannot reach the original; otherwise it would exit (ClusterJoin::look_for_twin()).
 void World::start_a_copy() {
   SimServer& original = any();
   if (copies_.size() == copies_max || !original.answers()) return;

@@ -32,9 +32,9 @@ struct Search {
 /// "1 of 3 servers found (n1); missing: …; tried: …".
 std::string describe(const Search& search);
 
-class Discovery {
+class ClusterJoin {
  public:
-  explicit Discovery(MembershipParts& parts);
+  explicit ClusterJoin(MembershipParts& parts);
 
   /// Before the first tick: reads the join lists; without a log, reads or writes the promise, and
   /// with `bootstrap` founds a cluster of one. Errors are start-up errors.
@@ -102,17 +102,32 @@ class Discovery {
     std::int64_t failures = 0;
     Nanos next_at{};
   };
-
-  // acquaintance.cc
-  Introduction own_introduction() const;
-  Task<Result<Introduction>> introduce(std::string address);
-  /// To all of them at once; the first failure of each. `reached` counts nodes besides this one.
   struct Round {
     std::size_t reached = 0;
     std::size_t own = 0;
     std::string twin;  ///< What another process said that runs as this server.
     std::vector<std::string> failures;
   };
+
+  // cluster_join.cc
+  void enter(Phase next);
+  void enter(Settling next);
+  bool is_admitted() const;
+  bool knows_leader() const;
+  Task<void> seek();
+  Task<void> settle();
+  Task<Round> try_list(JoinList* list, bool once);
+  Task<void> run_list(JoinList* list, bool once);
+  Task<void> look_up_again();
+  Task<Result<void>> present();
+  Task<Result<void>> ask_at(std::string address);
+  Task<Result<void>> await_listing(std::string address);
+  void say(const std::string& about, const std::string& sentence);
+  void tell_search(const Round& round);
+
+  Introduction own_introduction() const;
+  Task<Result<Introduction>> introduce(std::string address);
+  /// To all of them at once; the first failure of each. `reached` counts nodes besides this one.
   Task<Round> introduce_all(std::vector<std::string> addresses);
   Result<void> note(const Introduction& said);
   bool lists_alive(const NodeInfo& card);
@@ -120,7 +135,6 @@ class Discovery {
   std::vector<std::string> addresses_to_try();
   void forget_silent();
 
-  // address_change.cc
   Result<void> check_copy() const;
   void begin_with_log();
   bool has_moved() const;
@@ -148,22 +162,6 @@ class Discovery {
   Result<void> promise(const BootstrapProposal& proposal);
   Result<void> become_member(NewLog log);
   NewLog log_of(const BootstrapProposal& proposal) const;
-
-  // discovery.cc
-  void enter(Phase next);
-  void enter(Settling next);
-  bool is_admitted() const;
-  bool knows_leader() const;
-  Task<void> seek();
-  Task<void> settle();
-  Task<Round> try_list(JoinList* list, bool once);
-  Task<void> run_list(JoinList* list, bool once);
-  Task<void> look_up_again();
-  Task<Result<void>> present();
-  Task<Result<void>> ask_at(std::string address);
-  Task<Result<void>> await_listing(std::string address);
-  void say(const std::string& about, const std::string& sentence);
-  void tell_search(const Round& round);
 
   MembershipParts& parts_;
   HistoryGuard history_{parts_, [this] { return join_addresses(); }};
