@@ -25,7 +25,7 @@ namespace conclave::daemon {
 namespace {
 
 constexpr Nanos seek_period = std::chrono::seconds(1);
-constexpr Nanos present_period = std::chrono::seconds(1);
+constexpr Nanos announce_period = std::chrono::seconds(1);
 /// A member that has heard no leader for this long asks the others: perhaps its address changed, or
 /// it was removed.
 constexpr Nanos lonely_after = std::chrono::seconds(5);
@@ -82,7 +82,7 @@ void ClusterJoin::enter(Settling next) {
 
 bool ClusterJoin::is_admitted() const {
   const NodeInfo& card = parts_.card();
-  if (!card.server) return !presented_.empty();
+  if (!card.server) return !announced_to_.empty();
   return card.is_initialised() && raft::find_member(parts_.raft.configuration(), {card.node.id},
                                                     id_from(card.incarnation)) != nullptr;
 }
@@ -118,8 +118,8 @@ void ClusterJoin::tick() {
   const LeaderInfo leader = parts_.replica.leader();
   if (!settled || leader.is_leader || leader.leader_address.empty()) return;
   const std::string to = fmt::format("{} {}", leader.leader_id, leader.term);
-  if (to == presented_ || settling_ == Settling::announcing || now < next_present_) return;
-  next_present_ = now + present_period;
+  if (to == announced_to_ || settling_ == Settling::announcing || now < next_announcement_) return;
+  next_announcement_ = now + announce_period;
   parts_.main.spawn("membership", settle());
 }
 
@@ -138,7 +138,7 @@ Task<void> ClusterJoin::seek() {
   if (!is_receiving_state(facts)) tell_search(round);
 }
 
-/// When it changes, and once a minute.
+/// Logs the report when it changes, and once a minute.
 void ClusterJoin::tell_search(const Round& round) {
   forget_silent();
   const NodeInfo& card = parts_.card();
@@ -165,7 +165,7 @@ void ClusterJoin::tell_search(const Round& round) {
   say("search", describe(search));
 }
 
-/// With what is known now: a log if there is none, then before the leader with it.
+/// Gets a log from the servers that are known by now, if needed, and announces this node.
 Task<void> ClusterJoin::settle() {
   // Such a server ignores the leader, so each join would only mark it alive until it fails again.
   if (parts_.replica.progress().has_split) co_return;
@@ -178,12 +178,12 @@ Task<void> ClusterJoin::settle() {
   }
   if (parts_.card().is_initialised() || !parts_.card().server) {
     enter(Settling::announcing);
-    if (auto done = co_await present(); !done) say("presenting", done.error().message);
+    if (auto done = co_await announce(); !done) say("announcing", done.error().message);
   }
   enter(Settling::idle);
 }
 
-Task<Result<void>> ClusterJoin::present() {
+Task<Result<void>> ClusterJoin::announce() {
   const LeaderInfo leader = parts_.replica.leader();
   if (leader.is_leader) co_return Result<void>();
   forget_silent();
@@ -203,8 +203,8 @@ Task<Result<void>> ClusterJoin::present() {
     }
   }
   if (!done) co_return done;
-  presented_ = fmt::format("{} {}", leader.leader_id, leader.term);
-  said_.erase("presenting");
+  announced_to_ = fmt::format("{} {}", leader.leader_id, leader.term);
+  said_.erase("announcing");
   parts_.wants_in = false;
   if (!parts_.options.left_path.empty()) done = remove_file(parts_.options.left_path);
   co_return done;
@@ -212,7 +212,7 @@ Task<Result<void>> ClusterJoin::present() {
 
 Task<Result<void>> ClusterJoin::ask_at(std::string address) {
   JoinRequest request{.card = parts_.card()};
-  // Whoever never was a member has been asked by whoever started it.
+  // Starting a node that never was a member is itself a request to join.
   request.wants_in = parts_.wants_in || parts_.raft.configuration().servers.empty();
   const std::string body = api::encode_record(request);
   for (int hop = 0; hop < hops_max; ++hop) {
@@ -292,7 +292,7 @@ Task<Result<void>> ClusterJoin::join(std::string address) {
   if (!target) co_return std::unexpected(target.error());
   if (history_.holds_back()) co_return history_.refusal();
   dormant_ = false;
-  const bool is_refused = said_.contains("presenting");
+  const bool is_refused = said_.contains("announcing");
   parts_.wants_in = parts_.wants_in || is_refused || !is_admitted() || !knows_leader();
   const auto said = co_await introduce(*target);
   if (!said) co_return std::unexpected(said.error());
@@ -305,7 +305,7 @@ Task<Result<void>> ClusterJoin::join(std::string address) {
   co_return co_await await_listing(*target);
 }
 
-/// The other one shows this node alive, which it does when it has applied that.
+/// Waits until the other node lists this one as alive, which it does once it has applied the join.
 Task<Result<void>> ClusterJoin::await_listing(std::string address) {
   const Nanos deadline = parts_.clock.boot_now() + listing_max;
   while (true) {
@@ -316,7 +316,7 @@ Task<Result<void>> ClusterJoin::await_listing(std::string address) {
     if (parts_.clock.boot_now() >= deadline || parts_.jobs.is_stopped()) break;
     co_await sleep_for(parts_.main, listing_period);
   }
-  const auto why = said_.find("presenting");
+  const auto why = said_.find("announcing");
   co_return fail(ErrorCode::unavailable,
                  address + " does not list this node yet" +
                      (why == said_.end() || why->second.empty() ? "" : ": " + why->second));
@@ -369,7 +369,7 @@ Task<ClusterJoin::Round> ClusterJoin::introduce_all(std::vector<std::string> add
   co_return round;
 }
 
-/// An error: that one does not belong here.
+/// Fails if the other node does not belong to this cluster.
 Result<void> ClusterJoin::note(const Introduction& said) {
   const NodeInfo& card = said.card;
   if (card.node.id == parts_.card().node.id) {

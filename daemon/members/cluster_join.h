@@ -1,8 +1,9 @@
 #pragma once
 
-/// How a node finds the others and gets in: introductions, join lists, founding a cluster, and
-/// presenting itself to the leader. Main thread. Everything is driven by tick() and by calls that
-/// come in, and may fail at any point: the next round begins anew.
+/// Makes a node a member of a cluster. The node introduces itself to the addresses of its join
+/// lists, founds a cluster if there is none, and announces itself to the leader. Main thread.
+/// tick() and incoming calls drive all steps. Any step may fail, and the next round then begins
+/// anew.
 
 #include <cstdint>
 #include <map>
@@ -19,34 +20,34 @@
 
 namespace conclave::daemon {
 
-/// What a server says while it has no leader: whom it has found, who is missing, what it tried.
+/// The report that a server logs while it has no leader.
 struct Search {
   std::string self;                   ///< Name of this server.
-  bool has_cluster = false;           ///< It belongs to one; else it waits to found or to join one.
+  bool has_cluster = false;           ///< If false, the server waits to found or to join a cluster.
   std::size_t wanted = 0;             ///< Servers of the cluster, or bootstrap_expect.
   std::vector<std::string> found;     ///< Names of the others that answered lately.
-  std::vector<std::string> missing;   ///< Those of the cluster that did not: "name (address)".
+  std::vector<std::string> missing;   ///< Servers that did not answer: "name (address)".
   std::vector<std::string> failures;  ///< "address: why", of the last round.
 };
 
-/// "1 of 3 servers found (n1); missing: …; tried: …".
+/// Returns, for example, "1 of 3 servers found (n1); missing: …; tried: …".
 std::string describe(const Search& search);
 
 class ClusterJoin {
  public:
   explicit ClusterJoin(MembershipParts& parts);
 
-  /// Before the first tick: reads the join lists; without a log, reads or writes the promise, and
-  /// with `bootstrap` founds a cluster of one. Errors are start-up errors.
+  /// Call it before the first tick. It reads the join lists. Without a log, it reads or writes the
+  /// promise, and with `bootstrap` it founds a cluster of one. An error ends the process's start.
   Result<void> start();
-  /// Several times a second.
+  /// Call it several times a second.
   void tick();
-  /// This node leaves: no more rounds. resume() when the leave failed.
+  /// Stops the rounds, because this node is leaving. Call resume() if the leave fails.
   void pause() { paused_ = true; }
   void resume() { paused_ = false; }
 
-  /// Somebody asks to join the node at that address ("host:port" or less). Done when that one lists
-  /// this one as alive, or at once when neither has a cluster.
+  /// Joins the node at that address, whose port is optional. It returns when that node lists this
+  /// one as alive, or at once if neither has a cluster.
   Task<Result<void>> join(std::string address);
 
   /// The addresses of the join lists, with those that lookups found.
@@ -57,7 +58,7 @@ class ClusterJoin {
 
   HistoryGuard& history() { return history_; }
 
-  // --- what others call
+  // Other nodes call these.
   Task<Result<std::string>> on_introduce(std::string body, bool may_serve);
   Task<Result<std::string>> on_bootstrap(std::string body);
 
@@ -103,9 +104,9 @@ class ClusterJoin {
     Nanos next_at{};
   };
   struct Round {
-    std::size_t reached = 0;
-    std::size_t own = 0;
-    std::string twin;  ///< What another process said that runs as this server.
+    std::size_t reached = 0;  ///< The number of other nodes that answered.
+    std::size_t own = 0;      ///< The number of addresses that are this node's own.
+    std::string twin;         ///< The refusal from another process that runs as this server.
     std::vector<std::string> failures;
   };
 
@@ -119,7 +120,7 @@ class ClusterJoin {
   Task<Round> try_list(JoinList* list, bool once);
   Task<void> run_list(JoinList* list, bool once);
   Task<void> look_up_again();
-  Task<Result<void>> present();
+  Task<Result<void>> announce();
   Task<Result<void>> ask_at(std::string address);
   Task<Result<void>> await_listing(std::string address);
   void say(const std::string& about, const std::string& sentence);
@@ -127,7 +128,7 @@ class ClusterJoin {
 
   Introduction own_introduction() const;
   Task<Result<Introduction>> introduce(std::string address);
-  /// To all of them at once; the first failure of each. `reached` counts nodes besides this one.
+  /// Introduces this node to all addresses at once.
   Task<Round> introduce_all(std::vector<std::string> addresses);
   Result<void> note(const Introduction& said);
   bool lists_alive(const NodeInfo& card);
@@ -139,7 +140,7 @@ class ClusterJoin {
   void begin_with_log();
   bool has_moved() const;
   std::string recorded_address() const;
-  /// It has a log, and has yet to find out whether it may use it.
+  /// The server has a log, and has yet to find out whether it may use it.
   bool may_have_twin() const {
     return phase_ != Phase::taking_part && parts_.card().is_initialised();
   }
@@ -171,7 +172,7 @@ class ClusterJoin {
   std::map<std::string, Known> known_;       ///< Servers, by id; known_max.
   std::set<std::string> told_;               ///< Addresses that others named; known_max.
   std::map<std::string, Nanos> answered_;    ///< When each join address last answered.
-  std::map<std::string, std::string> said_;  ///< What was logged last, by subject.
+  std::map<std::string, std::string> said_;  ///< The last logged sentence, by subject.
   std::string last_tried_;  ///< The join address after which the next batch begins.
   Phase phase_ = Phase::starting;
   Settling settling_ = Settling::idle;
@@ -182,11 +183,11 @@ class ClusterJoin {
   bool has_sought_ = false;  ///< The node has introduced itself to the join lists.
   Nanos next_seek_{};
   Nanos search_end_{};  ///< The earliest end of Phase::looking_for_twin.
-  Nanos next_present_{};
+  Nanos next_announcement_{};
   Nanos next_report_{};
   Nanos leader_seen_{};
-  Nanos last_found_{};     ///< When a server was last added to known_, or this one started.
-  std::string presented_;  ///< Leader and term to whom this node has presented itself.
+  Nanos last_found_{};        ///< When a server was last added to known_, or this one started.
+  std::string announced_to_;  ///< The leader and term of the last announcement.
 
   static constexpr std::size_t known_max = 64;
 };
