@@ -33,7 +33,7 @@
 #include "daemon/tables/services.h"
 #include "daemon/tables/sessions.h"
 #include "daemon/tables/zookeeper/nodes.h"
-#include "daemon/verification/row_names.h"
+#include "daemon/tables/row_names.h"
 
 namespace conclave::daemon {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/core/uuid.h"
-#include "daemon/verification/row_names.h"
+#include "daemon/tables/row_names.h"
 #include "raft/core/configuration.h"
 
 namespace conclave::daemon {

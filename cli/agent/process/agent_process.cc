@@ -28,7 +28,7 @@
 #include "cli/agent/process/listeners.h"
 #include "cli/agent/process/role.h"
 #include "cli/agent/process/security/tls_part.h"
-#include "cli/agent/process/server/rejoin.h"
+#include "daemon/server/rejoin.h"
 #include "cli/agent/process/shutdown_deadline.h"
 #include "cli/agent/process/surroundings.h"
 #include "cli/agent/process/telemetry/log_copies.h"

@@ -11,7 +11,7 @@
 #include "base/run/blocking/bounded_output.h"
 #include "base/run/log.h"
 #include "base/run/loop_thread.h"
-#include "cli/agent/process/server/rejoin.h"
+#include "daemon/server/rejoin.h"
 
 namespace conclave::cli {
 namespace {

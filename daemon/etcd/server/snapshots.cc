@@ -11,7 +11,7 @@
 #include "api/formats/archive/archive_reader.h"
 #include "base/core/hash.h"
 #include "base/run/blocking/detached_call.h"
-#include "daemon/backup/snapshot_archive.h"
+#include "daemon/members/snapshot_archive.h"
 #include "daemon/etcd/service/authorization.h"
 #include "daemon/etcd/service/reading.h"
 #include "daemon/etcd/service/status.h"

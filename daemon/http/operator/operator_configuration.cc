@@ -13,7 +13,7 @@
 #include "base/run/run_together.h"
 #include "daemon/http/forwarding.h"
 #include "daemon/http/handlers.h"
-#include "daemon/problems/setting_differences.h"
+#include "daemon/members/setting_differences.h"
 
 namespace conclave::daemon {
 

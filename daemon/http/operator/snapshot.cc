@@ -9,7 +9,7 @@
 #include "api/formats/archive/archive_writer.h"
 #include "api/rest/respond.h"
 #include "base/run/file.h"
-#include "daemon/backup/snapshot_archive.h"
+#include "daemon/members/snapshot_archive.h"
 #include "daemon/federation/federation.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/operator/snapshot_upload.h"

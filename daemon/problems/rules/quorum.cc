@@ -9,7 +9,7 @@
 #include "base/core/humanize.h"
 #include "daemon/command/feature_level.h"
 #include "daemon/problems/rules/rule.h"
-#include "daemon/problems/setting_differences.h"
+#include "daemon/members/setting_differences.h"
 
 namespace conclave::daemon::problems {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "api/rest/respond.h"
 #include "base/run/loop_thread.h"
-#include "cli/agent/process/server/in_process_upstream.h"
+#include "daemon/server/in_process_upstream.h"
 
 namespace conclave::cli {
 namespace {

@@ -9,8 +9,8 @@
 #include "base/run/log.h"
 #include "cli/agent/process/client_part.h"
 #include "cli/agent/process/data_dir.h"
-#include "cli/agent/process/server/rejoin.h"
-#include "cli/agent/process/server/server_part.h"
+#include "daemon/server/rejoin.h"
+#include "daemon/server/server.h"
 #include "daemon/state/state_machine.h"
 #include "raft/core/configuration.h"
 

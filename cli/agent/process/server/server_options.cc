@@ -4,7 +4,7 @@
 #include "base/net/dial.h"
 #include "cli/agent/process/client_part.h"
 #include "cli/agent/process/options.h"
-#include "cli/agent/process/server/server_part.h"
+#include "daemon/server/server.h"
 
 namespace conclave::cli {
 

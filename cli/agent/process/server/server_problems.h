@@ -8,7 +8,7 @@
 
 #include "cli/agent/process/process_facts.h"
 #include "cli/agent/process/role.h"
-#include "cli/agent/process/server/server_part.h"
+#include "daemon/server/server.h"
 #include "daemon/http/context.h"
 #include "daemon/problems/examiner.h"
 

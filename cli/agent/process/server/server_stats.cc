@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "base/core/reason_text.h"
-#include "cli/agent/process/server/server_part.h"
+#include "daemon/server/server.h"
 #include "daemon/replica/replica.h"
 #include "daemon/tables/single_rows.h"
 #include "raft/core/configuration.h"

@@ -1,4 +1,4 @@
-#include "daemon/backup/snapshot_archive.h"
+#include "daemon/members/snapshot_archive.h"
 
 #include <fcntl.h>
 

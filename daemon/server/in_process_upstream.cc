@@ -1,4 +1,4 @@
-#include "cli/agent/process/server/in_process_upstream.h"
+#include "daemon/server/in_process_upstream.h"
 
 #include <algorithm>
 #include <boost/asio/this_coro.hpp>

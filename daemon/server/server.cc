@@ -1,4 +1,4 @@
-#include "cli/agent/process/server/server_part.h"
+#include "daemon/server/server.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,7 +7,7 @@
 #include "base/run/log.h"
 #include "base/run/sleep.h"
 #include "base/run/stall_meter.h"
-#include "cli/agent/process/server/rejoin.h"
+#include "daemon/server/rejoin.h"
 #include "cli/agent/process/server/zookeeper_part.h"
 #include "daemon/expiry/clock_job.h"
 #include "daemon/state/state_machine.h"

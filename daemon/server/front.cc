@@ -1,4 +1,4 @@
-#include "cli/agent/process/server/front.h"
+#include "daemon/server/front.h"
 
 #include <utility>
 

@@ -21,7 +21,7 @@
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
 #include "cli/agent/process/listeners.h"
-#include "cli/agent/process/server/in_process_upstream.h"
+#include "daemon/server/in_process_upstream.h"
 #include "daemon/etcd/server/port.h"
 #include "daemon/etcd/server/probe_port.h"
 #include "daemon/etcd/service/keyspace.h"

@@ -1,4 +1,4 @@
-#include "cli/agent/process/server/server_gauges.h"
+#include "daemon/server/gauges.h"
 
 #include <algorithm>
 #include <limits>

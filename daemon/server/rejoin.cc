@@ -1,4 +1,4 @@
-#include "cli/agent/process/server/rejoin.h"
+#include "daemon/server/rejoin.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-#include "daemon/problems/setting_differences.h"
+#include "daemon/members/setting_differences.h"
 
 #include <set>
 #include <string_view>

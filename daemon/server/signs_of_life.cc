@@ -9,7 +9,7 @@
 #include "base/core/utc.h"
 #include "base/net/tls/certificates.h"
 #include "base/run/blocking/detached_call.h"
-#include "cli/agent/process/server/server_part.h"
+#include "daemon/server/server.h"
 #include "cli/offline/node_security.h"
 #include "daemon/backup/guarded_store.h"
 #include "daemon/backup/plan.h"

@@ -1,4 +1,4 @@
-#include "cli/agent/process/server/consensus.h"
+#include "daemon/server/consensus.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "daemon/verification/row_names.h"
+#include "daemon/tables/row_names.h"
 
 #include <fmt/format.h>
 
