@@ -27,11 +27,10 @@ foreach(folder
     daemon/members daemon/security daemon/stream daemon/locks daemon/acl daemon/etcd/service
     daemon/etcd/snapshot
     daemon/federation daemon/etcd/server daemon/zookeeper/service daemon/zookeeper/server
-    daemon/backup daemon/verification daemon/trends daemon/clients daemon/space
-    daemon/problems daemon/agentless
-    daemon/http
+    daemon/agentless daemon/http daemon/subsystem
+    daemon/problems daemon/backup daemon/verification daemon/space daemon/trends daemon/clients
     agent/rules agent/local agent/acl agent/link agent/checks agent/sync agent/dns agent/http
-    agent/xds daemon/dns
+    agent/xds daemon/dns daemon/server
     cli/agent/sockaddr cli/agent/discover cli/agent/config cli/peer_files cli/commands
     cli/offline cli/convert cli/wrapper cli/agent/process cli/setup
     packaging tests)

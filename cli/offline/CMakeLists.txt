@@ -1,7 +1,7 @@
 conclave_library(
   DEPS base_core base_run raft_core raft_wal api_formats_archive api_codec api_model daemon_command
        daemon_consul_snapshot daemon_replica daemon_snapshot daemon_state daemon_store daemon_tables
-       api_cloud_object_store api_formats_msgpack daemon_backup daemon_verification cli_commands
+       api_cloud_object_store api_formats_msgpack daemon_backup cli_commands
        api_formats_etcd
        api_zookeeper base_net daemon_federation daemon_members daemon_security daemon_etcd_snapshot
        api_acl api_rpc daemon_request fmt::fmt

@@ -30,10 +30,10 @@
 #include "daemon/tables/queues.h"
 #include "daemon/tables/registry.h"
 #include "daemon/tables/row.h"
+#include "daemon/tables/row_names.h"
 #include "daemon/tables/services.h"
 #include "daemon/tables/sessions.h"
 #include "daemon/tables/zookeeper/nodes.h"
-#include "daemon/tables/row_names.h"
 
 namespace conclave::daemon {
 namespace {

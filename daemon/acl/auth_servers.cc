@@ -164,7 +164,9 @@ Task<Result<api::JsonValue>> AuthServers::cached(std::string url, std::string ca
 }
 
 AuthServers& auth_servers(AccessContext& context) {
-  return *context.service<AuthServers>(context.loop, context.clock);
+  if (context.auth_servers == nullptr)
+    context.auth_servers = std::make_shared<AuthServers>(context.loop, context.clock);
+  return *context.auth_servers;
 }
 
 }  // namespace conclave::daemon

@@ -45,14 +45,14 @@ auto target_of(const api::BackupState& state) {
 
 }  // namespace
 
-BackupRunner::BackupRunner(const Parts& parts, const Clock& clock, ChangeLog& log)
-    : parts_(parts),
+BackupRunner::BackupRunner(const ServerCore& core, const Clock& clock, ChangeLog& log)
+    : core_(core),
       clock_(clock),
       log_(log),
-      failures_(parts.metrics.counter("conclave.backup.failures",
-                                      "Snapshots and incremental backups that failed here.")),
-      shipper_(parts.main, "backup-ship"),
-      snapshotter_(parts.main, "backup") {
+      failures_(core.metrics.counter("conclave.backup.failures",
+                                     "Snapshots and incremental backups that failed here.")),
+      shipper_(core.main, "backup-ship"),
+      snapshotter_(core.main, "backup") {
   log_.on_purge([this] { restart_assignment(); });
 }
 
@@ -111,7 +111,7 @@ void BackupRunner::begin_what_is_due() {
   const Nanos now = clock_.boot_now();
   const auto begin = [&](Attempts Assignment::* kind, Attempt run) {
     (assignment.*kind).began = now;
-    parts_.main.spawn("backup", attempt(assignment_, kind, run));
+    core_.main.spawn("backup", attempt(assignment_, kind, run));
   };
   const bool hurries =
       assignment.shipping.error.empty() &&
@@ -159,20 +159,20 @@ Task<void> BackupRunner::attempt(SharedAssignment assignment, Attempts Assignmen
 }
 
 Result<std::shared_ptr<Repository>> BackupRunner::open(const Assignment& assignment) const {
-  return open_repository(assignment.state.schedule, parts_.seal, parts_.cluster_id(),
+  return open_repository(assignment.state.schedule, core_.seal, core_.cluster_id(),
                          assignment.has_ended);
 }
 
 bool BackupRunner::has_restore_rules() const {
-  return feature_level(parts_.store.make_reader()->open().rows()) >= restore_rules_level;
+  return feature_level(core_.store.make_reader()->open().rows()) >= restore_rules_level;
 }
 
 ClusterSecrets BackupRunner::secrets_of(const api::BackupState& state) const {
   if (state.schedule.public_key.empty()) return {};
   ClusterSecrets secrets{
-      .keyring = read_file(parts_.data_dir + "/keyring", keyring_bytes_max).value_or(""),
+      .keyring = read_file(core_.data_dir + "/keyring", keyring_bytes_max).value_or(""),
       .schedule = state.schedule};
-  for (std::string& key : parts_.seal.keys()) secrets.seal_keys.push_back({std::move(key)});
+  for (std::string& key : core_.seal.keys()) secrets.seal_keys.push_back({std::move(key)});
   return secrets;
 }
 
@@ -193,10 +193,10 @@ Task<Result<void>> BackupRunner::look_up(SharedAssignment assignment) {
       [repository = assignment->repository] { return repository->latest(); });
   if (!found) co_return std::unexpected(found.error());
   // After the barrier, this server has applied everything that any server has shipped.
-  CONCLAVE_CO_TRY(co_await parts_.replica.read_permit(Consistency::standard));
+  CONCLAVE_CO_TRY(co_await core_.replica.read_permit(Consistency::standard));
   if (*assignment->has_ended) co_return Result<void>();
   const Reach reach = found->value_or(Reach{});
-  if (reach.position > Position{parts_.epoch(), log_.through()})
+  if (reach.position > Position{core_.log.recovery_epoch, log_.through()})
     co_return co_await refuse_other_history(assignment);
   assignment->look_again_at =
       clock_.boot_now() + look_again_intervals * assignment->timing.ship_interval;
@@ -206,7 +206,7 @@ Task<Result<void>> BackupRunner::look_up(SharedAssignment assignment) {
   if (is_ahead) assignment->shipped_until = {};
   assignment->restorable_until = is_ahead ? Nanos{} : reach.until;
   if (*found && !assignment->met_other_history && !is_ahead &&
-      Position{parts_.epoch(), log_.after()} <= reach.position) {
+      Position{core_.log.recovery_epoch, log_.after()} <= reach.position) {
     assignment->shipped = log_.after();
   } else {
     open_gap(*assignment);
@@ -224,7 +224,7 @@ Task<Result<void>> BackupRunner::refuse_other_history(SharedAssignment assignmen
   if (!is_requested) {
     Command request{.body = ChangeBackups{}, .request_id = {}};
     std::ignore =
-        co_await parts_.replica.propose(std::move(request));  // The next attempt repeats it.
+        co_await core_.replica.propose(std::move(request));  // The next attempt repeats it.
   }
   co_return fail(ErrorCode::conflict,
                  "the destination has changes that this cluster never made. If its disks were "
@@ -235,7 +235,7 @@ Task<Result<void>> BackupRunner::put(SharedAssignment assignment, ChangeLog::Cut
   CONCLAVE_ASSERT_WHY(cut.after <= cut.through,
                       "an incremental backup does not end before it begins");
   const StoredIncremental incremental{
-      {parts_.epoch(), cut.through},
+      {core_.log.recovery_epoch, cut.through},
       cut.after,
       std::max(std::min(cut.until, ceil_to_ms(clock_.wall_now() + clock_tolerance)),
                assignment->shipped_until)};
@@ -255,7 +255,7 @@ Task<Result<void>> BackupRunner::put(SharedAssignment assignment, ChangeLog::Cut
 }
 
 Task<Result<void>> BackupRunner::ship(SharedAssignment assignment) {
-  const bool can_confirm = !assignment->ends_at && !parts_.replica.leader().leader_id.empty();
+  const bool can_confirm = !assignment->ends_at && !core_.replica.leader().leader_id.empty();
   const bool is_settled =
       can_confirm && !assignment->gap && !assignment->snapshots.began && !log_.before_restore();
   if (!assignment->shipped || assignment->shipped_until > clock_.wall_now() + clock_step_patience ||
@@ -266,7 +266,7 @@ Task<Result<void>> BackupRunner::ship(SharedAssignment assignment) {
   const Nanos asked = std::chrono::floor<std::chrono::milliseconds>(clock_.wall_now());
   bool is_current = false;
   if (can_confirm)
-    is_current = (co_await parts_.replica.read_permit(Consistency::standard)).has_value();
+    is_current = (co_await core_.replica.read_permit(Consistency::standard)).has_value();
   if (const auto& rest = log_.before_restore(); rest && !*assignment->has_ended) {
     if (auto stored = co_await put(assignment, *rest); !stored) co_return stored;
   }
@@ -287,45 +287,45 @@ Task<Result<void>> BackupRunner::ship(SharedAssignment assignment) {
 Task<Result<void>> BackupRunner::make_snapshot(SharedAssignment assignment) {
   // A barrier proves only that the state is as new as its start. A server that lags catches up in
   // the first one, perhaps by a snapshot, whose changes have no times.
-  CONCLAVE_CO_TRY(co_await parts_.replica.read_permit(Consistency::standard));
+  CONCLAVE_CO_TRY(co_await core_.replica.read_permit(Consistency::standard));
   const Nanos asked = clock_.boot_now();
-  CONCLAVE_CO_TRY(co_await parts_.replica.read_permit(Consistency::standard));
-  const api::BackupState state = read_backup_state(parts_.store.make_reader()->open().rows());
+  CONCLAVE_CO_TRY(co_await core_.replica.read_permit(Consistency::standard));
+  const api::BackupState state = read_backup_state(core_.store.make_reader()->open().rows());
   if (assignment == assignment_ && state.is_on()) follow(state);
   if (*assignment->has_ended || !(assignment->gap || is_snapshot_scheduled(*assignment)))
     co_return Result<void>();
   CONCLAVE_CO_TRY_ASSIGN(auto repository, open(*assignment));
-  const Store::Usage usage = parts_.store.usage();
-  if (usage.disk_free_bytes < usage.data_bytes + parts_.free_space_min_bytes) {
+  const Store::Usage usage = core_.store.usage();
+  if (usage.disk_free_bytes < usage.data_bytes + core_.free_space_min_bytes) {
     co_return fail(ErrorCode::unavailable,
                    fmt::format("the data directory needs {} MB of free space for it",
-                               (usage.data_bytes + parts_.free_space_min_bytes) / 1'000'000 + 1));
+                               (usage.data_bytes + core_.free_space_min_bytes) / 1'000'000 + 1));
   }
 
   const Nanos began = clock_.boot_now();
   const Nanos now = clock_.wall_now();
   const StoredSnapshot snapshot{
-      .position = {parts_.epoch(), parts_.store.applied().index},
+      .position = {core_.log.recovery_epoch, core_.store.applied().index},
       .time =
           ceil_to_ms(std::clamp(log_.last_time(), now - (began - asked), now + clock_tolerance)),
       .fills_gap = !is_snapshot_scheduled(*assignment)};
   const auto job = std::make_shared<SnapshotJob>(
-      parts_.clock,
+      core_.clock,
       SnapshotJob::Order{.snapshot = snapshot,
                          .retention = {state.schedule.retain, assignment->timing.max_age,
                                        assignment->timing.interval},
                          .now = snapshot.time,
-                         .path = parts_.snapshots.new_path(),
-                         .configuration = raft::encode_configuration(parts_.raft.configuration()),
-                         .datacenter = parts_.datacenter,
-                         .server = parts_.node_name,
+                         .path = core_.snapshots.new_path(),
+                         .configuration = raft::encode_configuration(core_.raft.configuration()),
+                         .datacenter = core_.datacenter,
+                         .server = core_.node_name,
                          .estimated_bytes = usage.data_bytes,
                          .secrets = secrets_of(state)});
   CONCLAVE_ASSERT_WHY(assignment->job == nullptr, "an assignment makes one snapshot at a time");
   assignment->job = job;
   auto running = snapshotter_.run<Result<std::uint64_t>>(
       [job, to = repository,
-       frozen = std::make_shared<GenerationStore::Frozen>(parts_.store.freeze())] {
+       frozen = std::make_shared<GenerationStore::Frozen>(core_.store.freeze())] {
         return job->run(*to, std::move(*frozen));
       });
   const Result<std::uint64_t> bytes = co_await std::move(running);
@@ -339,7 +339,7 @@ Task<Result<void>> BackupRunner::make_snapshot(SharedAssignment assignment) {
   const auto duration = std::chrono::ceil<std::chrono::milliseconds>(clock_.boot_now() - began);
   api::BackupSummary made{.name = repository->path(snapshot.folder()),
                           .time = format_utc(snapshot.time),
-                          .server = parts_.node_name,
+                          .server = core_.node_name,
                           .index = snapshot.position.index,
                           .bytes = *bytes,
                           .duration = format_duration(duration),
@@ -354,8 +354,8 @@ Task<Result<void>> BackupRunner::make_snapshot(SharedAssignment assignment) {
   // Only the record is repeated: another snapshot would push out an older one.
   while (!*assignment->has_ended) {
     Command record{.body = ChangeBackups{.made = made}, .request_id = {}};
-    if (co_await parts_.replica.propose(std::move(record))) break;
-    co_await sleep_for(parts_.main, 1s);
+    if (co_await core_.replica.propose(std::move(record))) break;
+    co_await sleep_for(core_.main, 1s);
   }
   assignment->prune_error = job->prune_error();
   if (!assignment->prune_error.empty()) log_warn("backup", "{}", assignment->prune_error);
@@ -365,7 +365,7 @@ Task<Result<void>> BackupRunner::make_snapshot(SharedAssignment assignment) {
 std::optional<Progress> BackupRunner::progress() const {
   if (!assignment_) return std::nullopt;
   const Assignment& assignment = *assignment_;
-  Progress progress{.server = parts_.node_name,
+  Progress progress{.server = core_.node_name,
                     .since = assignment.state.since,
                     .requests = assignment.state.requests,
                     .shipped = assignment.shipped.value_or(0),

@@ -14,17 +14,17 @@
 #include "api/model/backup.h"
 #include "daemon/backup/assignment.h"
 #include "daemon/backup/change_log.h"
-#include "daemon/backup/parts.h"
 #include "daemon/backup/repository.h"
 #include "daemon/backup/snapshot_job.h"
 #include "daemon/backup/worker.h"
+#include "daemon/subsystem/subsystem.h"
 
 namespace conclave::daemon::backup {
 
 class BackupRunner {
  public:
   /// `clock`: the BackupClock.
-  BackupRunner(const Parts& parts, const Clock& clock, ChangeLog& log);
+  BackupRunner(const ServerCore& core, const Clock& clock, ChangeLog& log);
   ~BackupRunner() { resign(); }
 
   /// Begins whatever is due. Called several times a second while this server is assigned.
@@ -88,7 +88,7 @@ class BackupRunner {
   bool is_test_due(const Assignment& assignment) const;
   Task<Result<void>> test_latest(SharedAssignment assignment);
 
-  const Parts& parts_;
+  const ServerCore& core_;
   const Clock& clock_;
   ChangeLog& log_;
   Counter& failures_;

@@ -18,6 +18,7 @@
 #include "daemon/backup/backup_runner.h"
 #include "daemon/backup/destination.h"
 #include "daemon/backup/guarded_store.h"
+#include "daemon/problems/facts.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/restore_aftermath.h"
 #include "daemon/tables/single_rows.h"
@@ -90,79 +91,84 @@ api::BackupSchedule with_plain_secret(api::BackupSchedule schedule, const Seal& 
 
 }  // namespace
 
-Backups::Backups(backup::Parts parts)
-    : parts_(std::move(parts)),
-      reader_(parts_.store.make_reader()),
-      clock_(parts_.clock),
+Backups::Backups(const ServerCore& core, const api::BackupSchedule& configured)
+    : core_(core),
+      reader_(core_.store.make_reader()),
+      configured_(configured),
+      clock_(core_.clock),
       log_(clock_),
-      runner_(std::make_unique<backup::BackupRunner>(parts_, clock_, log_)),
-      age_(parts_.metrics.gauge("conclave.backup.age_seconds",
-                                "Age of the last good snapshot, or time since backups began.")),
-      interval_(parts_.metrics.gauge("conclave.backup.interval_seconds",
-                                     "Time between snapshots; 0 while backups are off.")),
-      lag_(parts_.metrics.gauge("conclave.backup.lag_seconds",
-                                "Time since the last moment that can be restored.")),
-      failing_(parts_.metrics.gauge("conclave.backup.failing",
-                                    "1 if the last snapshot or incremental backup failed.")),
-      size_(parts_.metrics.gauge("conclave.backup.size_bytes", "Size of the last good snapshot.")),
-      buffered_(parts_.metrics.gauge("conclave.backup.buffer_bytes",
-                                     "Changes that this server keeps until they are backed up.")),
-      unsafe_(parts_.metrics.gauge("conclave.backup.destination_unsafe",
-                                   "1 if the backup directory is temporary, inside this server's "
-                                   "data directory, or not shared.")),
-      test_failed_(parts_.metrics.gauge("conclave.backup.test_failed",
-                                        "1 if the last test of the backups failed.")),
-      grace_(parts_.metrics.gauge(
+      runner_(std::make_unique<backup::BackupRunner>(core_, clock_, log_)),
+      age_(core_.metrics.gauge("conclave.backup.age_seconds",
+                               "Age of the last good snapshot, or time since backups began.")),
+      interval_(core_.metrics.gauge("conclave.backup.interval_seconds",
+                                    "Time between snapshots; 0 while backups are off.")),
+      lag_(core_.metrics.gauge("conclave.backup.lag_seconds",
+                               "Time since the last moment that can be restored.")),
+      failing_(core_.metrics.gauge("conclave.backup.failing",
+                                   "1 if the last snapshot or incremental backup failed.")),
+      size_(core_.metrics.gauge("conclave.backup.size_bytes", "Size of the last good snapshot.")),
+      buffered_(core_.metrics.gauge("conclave.backup.buffer_bytes",
+                                    "Changes that this server keeps until they are backed up.")),
+      unsafe_(core_.metrics.gauge("conclave.backup.destination_unsafe",
+                                  "1 if the backup directory is temporary, inside this server's "
+                                  "data directory, or not shared.")),
+      test_failed_(core_.metrics.gauge("conclave.backup.test_failed",
+                                       "1 if the last test of the backups failed.")),
+      grace_(core_.metrics.gauge(
           "conclave.restore.withheld_lock_kinds",
           "Kinds of locks that are withheld for a grace period after a restore.")) {
   log_.set_time_of([this](const ApplyTime& time) {
     return clock_.time_of_entry(time.wall_time, time.cluster_time_ms);
   });
-  backup::serve_destination_trials(&parts_);
+  core_.replica.set_observer(log_);
+  backup::serve_destination_trials(&core_);
   api::serve(
-      parts_.handlers, backup::backup_duty_rpc,
+      core_.handlers, backup::backup_duty_rpc,
       [this](const api::RpcPeer&, backup::AssignmentCall call) { return answer(std::move(call)); });
   // The first tick turns the change log on before the Raft log is replayed.
-  parts_.jobs.add({.name = "backups",
-                   .begin = [this] { tick(); },
-                   .end = [this] { runner_->resign(); },
-                   .run = [this] { return tick(); }});
-  parts_.jobs.add({.name = "backup_destination",
-                   .period = assignment_period,
-                   .run = [this](JobRun) { return check_destination(); }});
-  parts_.jobs.add({.name = "backup_configuration",
-                   .scope = JobScope::term,
-                   .period = assignment_period,
-                   .log_as = "backup",
-                   .run = [this](JobRun) { return apply_configuration(); }});
-  parts_.jobs.add({.name = "backup_assignment",
-                   .scope = JobScope::term,
-                   .period = assignment_period,
-                   .end = [this] { roster_ = {}; },
-                   .run = [this](JobRun run) { return assign(run); }});
+  core_.jobs.add({.name = "backups",
+                  .begin = [this] { tick(); },
+                  .end = [this] { runner_->resign(); },
+                  .run = [this] { return tick(); }});
+  core_.jobs.add({.name = "backup_destination", .period = assignment_period, .run = [this](JobRun) {
+                    return check_destination();
+                  }});
+  core_.jobs.add({.name = "backup_configuration",
+                  .scope = JobScope::term,
+                  .period = assignment_period,
+                  .log_as = "backup",
+                  .run = [this](JobRun) { return apply_configuration(); }});
+  core_.jobs.add({.name = "backup_assignment",
+                  .scope = JobScope::term,
+                  .period = assignment_period,
+                  .end = [this] { roster_ = {}; },
+                  .run = [this](JobRun run) { return assign(run); }});
 }
 
 Backups::~Backups() = default;
 
-Task<void> Backups::ship_rest() {
-  while (runner_->ship_rest()) co_await sleep_for(parts_.main, 10ms);
+Task<void> Backups::add_cluster_facts(problems::Facts* facts, AccessContext*) {
+  facts->backups = co_await report();
+}
+
+Task<void> Backups::settle() {
+  while (runner_->ship_rest()) co_await sleep_for(core_.main, 10ms);
   is_ready_ = false;
 }
 
 api::BackupState Backups::stored_state() const { return read_backup_state(reader_->open().rows()); }
 
 bool Backups::is_assigned() const {
-  return assignment_.assignee == parts_.node_id &&
-         parts_.clock.boot_now() - assignment_heard_at_ < assignment_lease;
+  return assignment_.assignee == core_.node_id &&
+         core_.clock.boot_now() - assignment_heard_at_ < assignment_lease;
 }
 
 /// Returns the time until the next tick.
 Nanos Backups::tick() {
-  if (parts_.clock.boot_now() >= leader_clock_heard_at_ + assignment_lease ||
-      parts_.raft.is_leader())
+  if (core_.clock.boot_now() >= leader_clock_heard_at_ + assignment_lease || core_.raft.is_leader())
     clock_.follow_host();
   const api::BackupState state = stored_state();
-  if (state.is_on() && !log_.is_on()) log_.begin(parts_.store.applied().index, state.purges);
+  if (state.is_on() && !log_.is_on()) log_.begin(core_.store.applied().index, state.purges);
   show(state);
   if (!state.is_on() && runner_->ship_rest()) return work_period;
   if (!state.is_on()) log_.end();
@@ -177,7 +183,7 @@ Nanos Backups::tick() {
 
 Task<JobResult> Backups::apply_configuration() {
   if (configured_.destination.empty()) co_return JobResult();
-  const api::BackupSchedule stored = with_plain_secret(stored_state().schedule, parts_.seal);
+  const api::BackupSchedule stored = with_plain_secret(stored_state().schedule, core_.seal);
   api::BackupSchedule wanted = configured_;
   // Otherwise the election of one server with an incomplete block would end encryption.
   if (wanted.public_key.empty()) wanted.public_key = stored.public_key;
@@ -189,12 +195,12 @@ Task<JobResult> Backups::apply_configuration() {
   }
   if (wanted == stored) co_return JobResult();
   constexpr std::string_view complaint = "cannot apply the configured schedule yet";
-  const auto schedule = with_sealed_secret(std::move(wanted), parts_.seal);
+  const auto schedule = with_sealed_secret(std::move(wanted), core_.seal);
   if (!schedule) co_return fail(complaint, schedule.error());
   if (const auto tried = co_await try_on_main(*schedule); !tried)
     co_return fail(complaint, tried.error());
   Command command{.body = ChangeBackups{.schedule = *schedule}, .request_id = {}};
-  const auto outcome = co_await parts_.replica.propose_as_leader(std::move(command));
+  const auto outcome = co_await core_.replica.propose_as_leader(std::move(command));
   co_return outcome ? JobResult() : fail(complaint, outcome.error());
 }
 
@@ -202,10 +208,10 @@ Task<JobResult> Backups::check_destination() {
   const api::BackupState state = stored_state();
   const std::string& destination = state.schedule.destination;
   const bool is_of_another =
-      state.last && state.last->server != parts_.node_name && !state.is_paused;
+      state.last && state.last->server != core_.node_name && !state.is_paused;
   const std::string snapshot = is_of_another ? state.last->name : "";
   if (checked_ == destination + snapshot && (risk_.empty() || state.is_on())) co_return JobResult();
-  const auto risk = co_await find_risk(&parts_.main, destination, parts_.data_dir, snapshot);
+  const auto risk = co_await find_risk(&core_.main, destination, core_.data_dir, snapshot);
   // The backups themselves report a destination that hangs. The next run checks it again.
   if (!risk) co_return JobResult();
   // A shared directory may show a new snapshot late, so its absence is checked again.
@@ -217,27 +223,27 @@ Task<JobResult> Backups::check_destination() {
 }
 
 Task<Result<std::string>> Backups::try_destination(api::BackupSchedule schedule) {
-  return run_on(parts_.main, try_on_main(std::move(schedule)));
+  return run_on(core_.main, try_on_main(std::move(schedule)));
 }
 
 Task<Result<std::string>> Backups::try_on_main(api::BackupSchedule schedule) {
   const api::BackupState state = stored_state();
   // Without a snapshot there is nothing to lose, and the first one tries a single server anyway.
   const bool replaces = state.is_on() && state.last;
-  const bool is_alone = parts_.raft.configuration().servers.size() < 2;
+  const bool is_alone = core_.raft.configuration().servers.size() < 2;
   if (!backup::has_other_access(schedule, state.schedule) || (!replaces && is_alone)) co_return "";
-  const backup::Trial trial = co_await backup::try_on_all_servers(&parts_, std::move(schedule));
+  const backup::Trial trial = co_await backup::try_on_all_servers(&core_, std::move(schedule));
   if (trial.failures.empty()) co_return trial.untried;
   if (!replaces) co_return trial.failures;
   co_return refuse(trial.failures + ". The schedule stays as it was");
 }
 
 Task<backup::DestinationRisk> Backups::risk_of(std::string destination) {
-  return run_on(parts_.main, risk_on_main(std::move(destination)));
+  return run_on(core_.main, risk_on_main(std::move(destination)));
 }
 
 Task<backup::DestinationRisk> Backups::risk_on_main(std::string destination) {
-  const auto risk = co_await find_risk(&parts_.main, destination, parts_.data_dir);
+  const auto risk = co_await find_risk(&core_.main, destination, core_.data_dir);
   co_return risk.value_or(backup::DestinationRisk{});
 }
 
@@ -247,15 +253,15 @@ Task<JobResult> Backups::assign(JobRun run) {
     co_return JobResult();
   }
   backup::AssignmentCall assignment = assignment_;
-  assignment.term = parts_.raft.term().value;
+  assignment.term = core_.raft.term().value;
   assignment.now =
       feature_level(reader_->open().rows()) >= restore_rules_level ? clock_.wall_now() : Nanos{};
   const auto candidates =
-      co_await api::ask_all(parts_.main, "backup assignment", parts_.raft.configuration().servers,
+      co_await api::ask_all(core_.main, "backup assignment", core_.raft.configuration().servers,
                             [&](const raft::Server& server) { return call(server, assignment); });
   if (run.is_cancelled() || assignment_.term != assignment.term || !stored_state().is_on())
     co_return JobResult();
-  assignment.assignee = roster_.choose(candidates, parts_.clock.boot_now());
+  assignment.assignee = roster_.choose(candidates, core_.clock.boot_now());
   assignment.progress.running.reset();
   for (const backup::Candidate& one : candidates) {
     if (one.id != assignment.assignee || !one.reply) continue;
@@ -270,25 +276,25 @@ Task<JobResult> Backups::assign(JobRun run) {
 }
 
 Task<backup::Candidate> Backups::call(raft::Server server, backup::AssignmentCall assignment) {
-  backup::Candidate candidate{server.id.value, server.id.value == parts_.node_id};
+  backup::Candidate candidate{server.id.value, server.id.value == core_.node_id};
   if (candidate.is_leader) {
     candidate.reply = answer(std::move(assignment));
     co_return candidate;
   }
-  auto reply = co_await api::ask(parts_.rpc, server.address, backup::backup_duty_rpc, assignment);
+  auto reply = co_await api::ask(core_.rpc, server.address, backup::backup_duty_rpc, assignment);
   if (reply) candidate.reply = std::move(*reply);
   co_return candidate;
 }
 
 backup::AssignmentReply Backups::answer(backup::AssignmentCall assignment) {
-  if (parts_.jobs.is_stopped()) return {};
+  if (core_.jobs.is_stopped()) return {};
   if (assignment.term >= assignment_.term) {
-    if (assignment.now != Nanos{} && !parts_.raft.is_leader()) {
+    if (assignment.now != Nanos{} && !core_.raft.is_leader()) {
       clock_.follow_leader(assignment.now);
-      leader_clock_heard_at_ = parts_.clock.boot_now();
+      leader_clock_heard_at_ = core_.clock.boot_now();
     }
     assignment_ = std::move(assignment);
-    assignment_heard_at_ = parts_.clock.boot_now();
+    assignment_heard_at_ = core_.clock.boot_now();
     tick();
     if (!is_assigned()) log_.drop_through(assignment_.progress.shipped);
   }
@@ -300,7 +306,7 @@ api::BackupReport Backups::report_of(const api::BackupState& state) const {
   api::BackupReport report{.enabled = true,
                            .schedule = state.schedule,
                            .is_configured = !configured_.destination.empty(),
-                           .cluster_id = parts_.cluster_id(),
+                           .cluster_id = core_.cluster_id(),
                            .last = state.last,
                            .requests = state.requests,
                            .test = state.test,
@@ -346,28 +352,28 @@ void Backups::show(const api::BackupState& state) {
   buffered_.set(static_cast<double>(log_.bytes()));
 }
 
-Task<api::BackupReport> Backups::report() { return run_on(parts_.main, report_on_main()); }
+Task<api::BackupReport> Backups::report() { return run_on(core_.main, report_on_main()); }
 
 Task<api::BackupReport> Backups::report_on_main() { co_return report_of(stored_state()); }
 
 Task<void> Backups::await_last_shipment() {
-  return run_on(parts_.main, await_last_shipment_on_main());
+  return run_on(core_.main, await_last_shipment_on_main());
 }
 
 Task<void> Backups::await_last_shipment_on_main() {
-  const std::vector<raft::Server> servers = parts_.raft.configuration().servers;
+  const std::vector<raft::Server> servers = core_.raft.configuration().servers;
   const auto assignee =
       std::ranges::find(servers, raft::NodeId{assignment_.assignee}, &raft::Server::id);
-  const Nanos deadline = parts_.clock.boot_now() + last_shipment_wait;
-  while (assignee != servers.end() && parts_.clock.boot_now() < deadline) {
+  const Nanos deadline = core_.clock.boot_now() + last_shipment_wait;
+  while (assignee != servers.end() && core_.clock.boot_now() < deadline) {
     const backup::Candidate asked = co_await call(*assignee, assignment_);
     if (!asked.reply || !asked.reply->progress) co_return;
-    co_await sleep_for(parts_.main, 20ms);
+    co_await sleep_for(core_.main, 20ms);
   }
 }
 
 Task<Result<api::BackupSchedule>> Backups::accept(api::BackupSchedule schedule) {
-  return run_on(parts_.main, accept_on_main(std::move(schedule)));
+  return run_on(core_.main, accept_on_main(std::move(schedule)));
 }
 
 Task<Result<api::BackupSchedule>> Backups::accept_on_main(api::BackupSchedule schedule) {
@@ -383,7 +389,7 @@ Task<Result<api::BackupSchedule>> Backups::accept_on_main(api::BackupSchedule sc
   if (keeps_secret) schedule.secret_access_key = stored.secret_access_key;
   if (const auto checked = check_backup_schedule(schedule); !checked)
     co_return refuse(checked.error().message);
-  co_return keeps_secret ? schedule : with_sealed_secret(std::move(schedule), parts_.seal);
+  co_return keeps_secret ? schedule : with_sealed_secret(std::move(schedule), core_.seal);
 }
 
 }  // namespace conclave::daemon

@@ -15,7 +15,7 @@
 #include "daemon/backup/backup_clock.h"
 #include "daemon/backup/change_log.h"
 #include "daemon/backup/destination_risk.h"
-#include "daemon/backup/parts.h"
+#include "daemon/subsystem/subsystem.h"
 
 namespace conclave::daemon {
 
@@ -23,17 +23,17 @@ namespace backup {
 class BackupRunner;
 }
 
-class Backups {
+class Backups final : public Subsystem {
  public:
-  explicit Backups(backup::Parts parts);
-  ~Backups();
+  /// `configured` is the schedule of this server's configuration, which the server sets while it
+  /// leads, unless it has no destination. It outlives this object, and a reload may change it.
+  Backups(const ServerCore& core, const api::BackupSchedule& configured);
+  ~Backups() override;
 
-  ApplyObserver& change_log() { return log_; }
-  /// The schedule of this server's configuration, which it sets while it leads; no destination =
-  /// none.
-  void configure(api::BackupSchedule schedule) { configured_ = std::move(schedule); }
-  /// Before a stop: ships the last changes, for two seconds at most.
-  Task<void> ship_rest();
+  void add_routes(api::Router& router, ServerContext& front) override;
+  Task<void> add_cluster_facts(problems::Facts* facts, AccessContext* front) override;
+  /// Ships the last changes, for two seconds at most.
+  Task<void> settle() override;
 
   // Any loop. The caller has checked the requester's permission.
   Task<api::BackupReport> report();
@@ -65,9 +65,9 @@ class Backups {
   Task<void> await_last_shipment_on_main();
   Task<Result<api::BackupSchedule>> accept_on_main(api::BackupSchedule schedule);
 
-  const backup::Parts parts_;
+  const ServerCore& core_;
   const std::unique_ptr<Reader> reader_;
-  api::BackupSchedule configured_;
+  const api::BackupSchedule& configured_;
   backup::BackupClock clock_;
   backup::ChangeLog log_;
   const std::unique_ptr<backup::BackupRunner> runner_;

@@ -14,15 +14,15 @@ namespace conclave::daemon::backup {
 namespace {
 
 /// Returns why it failed, or "".
-Task<Result<std::string>> try_here(const Parts* parts, api::BackupSchedule schedule) {
+Task<Result<std::string>> try_here(const ServerCore* core, api::BackupSchedule schedule) {
   const auto cancelled = std::make_shared<std::atomic<bool>>(false);
-  const auto repository = open_repository(schedule, parts->seal, parts->cluster_id(), cancelled);
+  const auto repository = open_repository(schedule, core->seal, core->cluster_id(), cancelled);
   if (!repository) co_return repository.error().message;
-  std::function<Result<void>()> work = [to = *repository, name = "trial-" + parts->node_id] {
+  std::function<Result<void>()> work = [to = *repository, name = "trial-" + core->node_id] {
     return to->try_out(name);
   };
   const DetachedCall call{"the trial of " + schedule.destination, trial_max};
-  const Result<void> done = co_await run_detached<void>(&parts->main, call, std::move(work));
+  const Result<void> done = co_await run_detached<void>(&core->main, call, std::move(work));
   *cancelled = true;
   co_return done ? "" : done.error().message;
 }
@@ -48,19 +48,19 @@ bool has_other_access(const api::BackupSchedule& one, const api::BackupSchedule&
          std::tie(other.destination, other.access_key_id, other.secret_access_key);
 }
 
-void serve_destination_trials(const Parts* parts) {
-  api::serve(parts->handlers, try_destination_rpc,
-             [parts](const api::RpcPeer&, api::BackupSchedule schedule) {
-               return try_here(parts, std::move(schedule));
+void serve_destination_trials(const ServerCore* core) {
+  api::serve(core->handlers, try_destination_rpc,
+             [core](const api::RpcPeer&, api::BackupSchedule schedule) {
+               return try_here(core, std::move(schedule));
              });
 }
 
-Task<Trial> try_on_all_servers(const Parts* parts, api::BackupSchedule schedule) {
-  const std::vector<raft::Server> servers = parts->raft.configuration().servers;
+Task<Trial> try_on_all_servers(const ServerCore* core, api::BackupSchedule schedule) {
+  const std::vector<raft::Server> servers = core->raft.configuration().servers;
   const auto answers = co_await api::ask_all(
-      parts->main, "destination trial", servers, [&](const raft::Server& server) {
-        if (server.id.value == parts->node_id) return try_here(parts, schedule);
-        return api::ask(parts->rpc, server.address, try_destination_rpc, schedule);
+      core->main, "destination trial", servers, [&](const raft::Server& server) {
+        if (server.id.value == core->node_id) return try_here(core, schedule);
+        return api::ask(core->rpc, server.address, try_destination_rpc, schedule);
       });
   std::vector<std::string> failed;
   std::vector<std::string> silent;

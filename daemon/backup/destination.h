@@ -8,8 +8,8 @@
 
 #include "api/model/backup.h"
 #include "api/rpc/call.h"
-#include "daemon/backup/parts.h"
 #include "daemon/backup/repository.h"
+#include "daemon/subsystem/subsystem.h"
 
 namespace conclave::daemon::backup {
 
@@ -27,13 +27,13 @@ inline constexpr api::RpcCall<api::BackupSchedule, std::string> try_destination_
     api::RpcMethod::try_destination, api::RpcCaller::server, trial_max + std::chrono::seconds(1)};
 
 /// Answers RpcMethod::try_destination from now on. Main thread, like the next.
-void serve_destination_trials(const Parts* parts);
+void serve_destination_trials(const ServerCore* core);
 
 struct Trial {
   std::string failures = {};  ///< Names the servers that cannot use it, and why; "" = none.
   std::string untried = {};   ///< Names those that did not answer; "" = none.
 };
 /// Has every server store an object in the destination, and read it back.
-Task<Trial> try_on_all_servers(const Parts* parts, api::BackupSchedule schedule);
+Task<Trial> try_on_all_servers(const ServerCore* core, api::BackupSchedule schedule);
 
 }  // namespace conclave::daemon::backup

@@ -1,6 +1,7 @@
 // Endpoints for scheduled backups, which answer with the report, and the confirmation that ends
 // their pause after a recovery.
 
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -11,8 +12,8 @@
 #include "base/run/run_on.h"
 #include "daemon/backup/backups.h"
 #include "daemon/federation/federation.h"
-#include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
+#include "daemon/http/routes.h"
 #include "daemon/members/history/guard.h"
 #include "daemon/request/read.h"
 #include "daemon/request/write.h"
@@ -28,85 +29,97 @@ Result<api::BackupSchedule> parse_backup_schedule(const api::Request& request) {
   return schedule;
 }
 
-Task<api::Response> change_backups(ServerContext* context, Requester requester,
+Task<api::Response> change_backups(Backups* backups, ServerContext* context, Requester requester,
                                    ChangeBackups change) {
   Command command{.body = std::move(change), .request_id = {}};
   const auto outcome = co_await commit(context, &requester, std::move(command));
   if (!outcome) co_return api::error_response(outcome.error());
-  co_return api::json_response(api::to_json(co_await context->backups->report()));
+  co_return api::json_response(api::to_json(co_await backups->report()));
 }
 
-}  // namespace
-
-Task<api::Response> backups::report(ServerContext* context, Requester requester,
-                                    api::Request request, std::string) {
+Task<api::Response> get_backups(Backups* backups, ServerContext* context, Requester requester,
+                                api::Request request, std::string) {
   const auto options = read_options(request, *context->settings);
   if (!options) co_return api::error_response(options.error());
   const auto barrier = co_await await_barrier(context, &requester, *options);
   if (!barrier) co_return api::error_response(barrier.error());
-  co_return api::json_response(api::to_json(co_await context->backups->report()));
+  co_return api::json_response(api::to_json(co_await backups->report()));
 }
 
-Task<api::Response> backups::schedule(ServerContext* context, Requester requester,
-                                      api::Request request, std::string) {
+Task<api::Response> schedule_backups(Backups* backups, ServerContext* context, Requester requester,
+                                     api::Request request, std::string) {
   auto wanted = parse_backup_schedule(request);
-  if (wanted) wanted = co_await context->backups->accept(std::move(*wanted));
+  if (wanted) wanted = co_await backups->accept(std::move(*wanted));
   if (!wanted) co_return api::error_response(wanted.error());
-  const backup::DestinationRisk risk = co_await context->backups->risk_of(wanted->destination);
+  const backup::DestinationRisk risk = co_await backups->risk_of(wanted->destination);
   if (risk.is_temporary) co_return api::error_response({ErrorCode::bad_request, risk.reason});
-  const auto trial = co_await context->backups->try_destination(*wanted);
+  const auto trial = co_await backups->try_destination(*wanted);
   if (!trial) co_return api::error_response(trial.error());
   ChangeBackups change{.schedule = std::move(*wanted)};
   api::Response response =
-      co_await change_backups(context, std::move(requester), std::move(change));
+      co_await change_backups(backups, context, std::move(requester), std::move(change));
   const std::string& warning = risk.reason.empty() ? *trial : risk.reason;
   if (!warning.empty()) response.set_header("X-Conclave-Warning", printable(warning));
   co_return response;
 }
 
-Task<api::Response> backups::stop(ServerContext* context, Requester requester, api::Request,
-                                  std::string) {
-  auto none = co_await context->backups->accept({});
+Task<api::Response> stop_backups(Backups* backups, ServerContext* context, Requester requester,
+                                 api::Request, std::string) {
+  auto none = co_await backups->accept({});
   if (!none) co_return api::error_response(none.error());
   // Without a command, so that it does not raise the feature level.
-  const api::BackupReport report = co_await context->backups->report();
+  const api::BackupReport report = co_await backups->report();
   if (!report.enabled) co_return api::json_response(api::to_json(report));
   ChangeBackups change{.schedule = std::move(*none)};
   api::Response response =
-      co_await change_backups(context, std::move(requester), std::move(change));
-  if (response.status == 200) co_await context->backups->await_last_shipment();
+      co_await change_backups(backups, context, std::move(requester), std::move(change));
+  if (response.status == 200) co_await backups->await_last_shipment();
   co_return response;
 }
 
-Task<api::Response> backups::request(ServerContext* context, Requester requester, api::Request,
-                                     std::string) {
-  const api::BackupReport report = co_await context->backups->report();
+Task<api::Response> request_snapshot(Backups* backups, ServerContext* context, Requester requester,
+                                     api::Request, std::string) {
+  const api::BackupReport report = co_await backups->report();
   if (report.is_paused) co_return api::error_response({ErrorCode::conflict, report.error});
   if (!report.enabled) {
     co_return api::error_response(
         {ErrorCode::conflict, "backups are off: turn them on with `conclave backup schedule`"});
   }
-  co_return co_await change_backups(context, std::move(requester), {});
+  co_return co_await change_backups(backups, context, std::move(requester), {});
 }
 
-Task<api::Response> backups::confirm_recovery(ServerContext* context, Requester requester,
-                                              api::Request request, std::string) {
+Task<api::Response> confirm_recovery(Backups* backups, ServerContext* context, Requester requester,
+                                     api::Request request, std::string) {
   const auto barrier = co_await await_barrier(context, &requester, {});
   if (!barrier) co_return api::error_response(barrier.error());
-  if (context->history != nullptr && !request.has_parameter("allow-split-brain")) {
-    const Result<void> is_alone = co_await context->history->check_confirmation();
+  if (!request.has_parameter("allow-split-brain")) {
+    const Result<void> is_alone = co_await context->history.check_confirmation();
     if (!is_alone) co_return api::error_response(is_alone.error());
   }
-  Federation* const federation = context->federation;
-  Result<bool> had_paused_links = false;
-  if (federation != nullptr)
-    had_paused_links = co_await run_on(federation->parts().main, federation->resume());
+  Federation& federation = context->federation;
+  const Result<bool> had_paused_links =
+      co_await run_on(federation.parts().main, federation.resume());
   if (!had_paused_links) co_return api::error_response(had_paused_links.error());
-  if (!(co_await context->backups->report()).is_paused)
+  if (!(co_await backups->report()).is_paused)
     co_return api::json_response(*had_paused_links ? "true" : "false");
   api::Response response =
-      co_await change_backups(context, std::move(requester), {.resumes = true});
+      co_await change_backups(backups, context, std::move(requester), {.resumes = true});
   co_return response.status == 200 ? api::json_response("true") : std::move(response);
+}
+
+}  // namespace
+
+void Backups::add_routes(api::Router& router, ServerContext& front) {
+  add_endpoint(router, front, {api::Method::get, "/v1/operator/backup"},
+               std::bind_front(get_backups, this));
+  add_endpoint(router, front, {api::Method::put, "/v1/operator/backup"},
+               std::bind_front(schedule_backups, this));
+  add_endpoint(router, front, {api::Method::del, "/v1/operator/backup"},
+               std::bind_front(stop_backups, this));
+  add_endpoint(router, front, {api::Method::post, "/v1/operator/backup/snapshot"},
+               std::bind_front(request_snapshot, this));
+  add_endpoint(router, front, {api::Method::post, "/v1/operator/confirm-recovery"},
+               std::bind_front(confirm_recovery, this));
 }
 
 }  // namespace conclave::daemon

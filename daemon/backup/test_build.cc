@@ -59,16 +59,14 @@ bool BackupRunner::is_test_due(const Assignment& assignment) const {
 
 Task<Result<void>> BackupRunner::test_latest(SharedAssignment assignment) {
   const std::string snapshot = assignment->state.last->name;
-  const Store::Usage usage = parts_.store.usage();
+  const Store::Usage usage = core_.store.usage();
   // The snapshot is unpacked, and merged with the changes into a second file.
-  if (usage.disk_free_bytes < 2 * usage.data_bytes + parts_.free_space_min_bytes)
+  if (usage.disk_free_bytes < 2 * usage.data_bytes + core_.free_space_min_bytes)
     co_return fail(ErrorCode::unavailable,
                    "the data directory needs free space for twice the state");
   CONCLAVE_CO_TRY_ASSIGN(auto repository, open(*assignment));
-  auto running =
-      snapshotter_.run<Result<api::BackupTest>>([repository, directory = parts_.data_dir] {
-        return test_repository(*repository, directory);
-      });
+  auto running = snapshotter_.run<Result<api::BackupTest>>(
+      [repository, directory = core_.data_dir] { return test_repository(*repository, directory); });
   CONCLAVE_CO_TRY_ASSIGN(auto test, co_await std::move(running));
   if (*assignment->has_ended) co_return Result<void>();
   test.time = format_utc(std::chrono::floor<std::chrono::milliseconds>(clock_.wall_now()));
@@ -78,9 +76,9 @@ Task<Result<void>> BackupRunner::test_latest(SharedAssignment assignment) {
     log_error("backup", "the test of the backups failed: {}", test.error);
   }
   Command record{.body = ChangeBackups{.tested = std::move(test)}, .request_id = {}};
-  CONCLAVE_CO_TRY(co_await parts_.replica.propose(std::move(record)));
+  CONCLAVE_CO_TRY(co_await core_.replica.propose(std::move(record)));
   // So that this server has applied the record before it asks again whether a test is due.
-  CONCLAVE_CO_TRY(co_await parts_.replica.read_permit(Consistency::standard));
+  CONCLAVE_CO_TRY(co_await core_.replica.read_permit(Consistency::standard));
   co_return Result<void>();
 }
 

@@ -14,6 +14,8 @@
 #include "base/run/run_on.h"
 #include "base/run/sharing/client_connection.h"
 #include "daemon/clients/messages.h"
+#include "daemon/problems/facts.h"
+#include "daemon/zookeeper/service/unpermitted.h"
 
 namespace conclave::daemon {
 namespace {
@@ -55,20 +57,14 @@ void disconnect_here(const std::string& client) {
 
 }  // namespace
 
-ClientDirectory::ClientDirectory(JobRunner& jobs, ClusterOperations& cluster, api::Rpc& rpc,
-                                 api::RpcHandlers& handlers, std::string node_id,
-                                 std::string node_name)
-    : jobs_(jobs),
-      cluster_(cluster),
-      rpc_(rpc),
-      node_id_(std::move(node_id)),
-      node_name_(std::move(node_name)),
-      spread_job_(
-          jobs.add({.name = "client_limits", .run = [this](JobRun) { return spread_limits(); }})) {
-  api::serve(handlers, client_usage_rpc, [this](const api::RpcPeer&, ClientUsageCall call) {
+ClientDirectory::ClientDirectory(const ServerCore& core)
+    : core_(core),
+      spread_job_(core.jobs.add(
+          {.name = "client_limits", .run = [this](JobRun) { return spread_limits(); }})) {
+  api::serve(core.handlers, client_usage_rpc, [this](const api::RpcPeer&, ClientUsageCall call) {
     return answer_usage(std::move(call));
   });
-  api::serve(handlers, client_control_rpc,
+  api::serve(core.handlers, client_control_rpc,
              [this](const api::RpcPeer&, const ClientControlCall& call) {
                learn(call.limits);
                if (!call.disconnected.empty()) disconnect_here(call.disconnected);
@@ -76,17 +72,32 @@ ClientDirectory::ClientDirectory(JobRunner& jobs, ClusterOperations& cluster, ap
              });
 }
 
+void ClientDirectory::attach(AccessContext& front) {
+  if (first_front_ == nullptr) first_front_ = &front;
+  local_.add_loop(front.loop);
+}
+
+void ClientDirectory::add_node_facts(problems::NodeFacts& facts) const {
+  facts.clients = local_.pressure();
+}
+
+Task<void> ClientDirectory::add_cluster_facts(problems::Facts* facts, AccessContext*) {
+  if (facts->denies_by_default && (facts->etcd.is_enabled || facts->zookeeper.is_enabled))
+    facts->unpermitted_clients = (co_await report_unpermitted(listed_clients_max)).unpermitted;
+}
+
 Task<api::ClientReport> ClientDirectory::report(const ClientOrder* order, std::size_t count) {
-  return run_on(jobs_.loop(), report_on_main(order, count));
+  return run_on(core_.main, report_on_main(order, count));
 }
 
 Task<api::ClientReport> ClientDirectory::report_unpermitted(std::size_t count) {
-  return run_on(jobs_.loop(), report_unpermitted_on_main(count));
+  return run_on(core_.main, report_unpermitted_on_main(count));
 }
 
 Task<ClientUsageReply> ClientDirectory::own_unpermitted() {
   ClientUsageReply reply;
-  if (find_unpermitted_) reply.unpermitted = co_await find_unpermitted_();
+  reply.unpermitted =
+      co_await run_on(first_front_->loop, zookeeper::find_unpermitted_clients(first_front_));
   reply.is_partial = reply.unpermitted.size() > listed_clients_max;
   if (reply.is_partial) reply.unpermitted.resize(listed_clients_max);
   co_return reply;
@@ -94,8 +105,8 @@ Task<ClientUsageReply> ClientDirectory::own_unpermitted() {
 
 Task<api::ClientReport> ClientDirectory::report_unpermitted_on_main(std::size_t count) {
   const std::vector<RaftServerView> servers = co_await other_servers();
-  auto replies = co_await api::ask_all(jobs_.loop(), "clients", servers, [&](const auto& server) {
-    return api::ask(rpc_, server.address, client_usage_rpc, {.wants_unpermitted = true});
+  auto replies = co_await api::ask_all(core_.main, "clients", servers, [&](const auto& server) {
+    return api::ask(core_.rpc, server.address, client_usage_rpc, {.wants_unpermitted = true});
   });
   replies.emplace_back(co_await own_unpermitted());
   api::ClientReport report;
@@ -119,21 +130,21 @@ Task<api::ClientReport> ClientDirectory::report_unpermitted_on_main(std::size_t 
 }
 
 Task<Result<api::ClientChange>> ClientDirectory::act(ClientAction action) {
-  return run_on(jobs_.loop(), act_on_main(std::move(action)));
+  return run_on(core_.main, act_on_main(std::move(action)));
 }
 
 Task<api::ClientReport> ClientDirectory::report_on_main(const ClientOrder* order,
                                                         std::size_t count) {
   if (is_counting_) {
     co_await counted_.wait_for(2 * client_usage_rpc.timeout);
-  } else if (jobs_.clock().boot_now() > census_valid_until_) {
+  } else if (core_.clock.boot_now() > census_valid_until_) {
     is_counting_ = true;
     census_ = co_await take_census("", client_usage_rpc.timeout);
     is_counting_ = false;
-    census_valid_until_ = jobs_.clock().boot_now() + census_reused_for;
+    census_valid_until_ = core_.clock.boot_now() + census_reused_for;
     counted_.notify_all();
   }
-  const Nanos now = jobs_.clock().wall_now();
+  const Nanos now = core_.clock.wall_now();
   api::ClientReport report{.clients = first_clients(census_.clients, *order, count),
                            .has_more = census_.is_partial || census_.clients.size() > count,
                            .limits = local_.limits().in_force(now),
@@ -155,9 +166,9 @@ Task<Result<api::ClientChange>> ClientDirectory::act_on_main(ClientAction action
   }
   api::ClientChange change{
       .connections = census.clients.empty() ? 0 : census.clients[0].connections,
-      .servers = {node_name_},
+      .servers = {core_.node_name},
       .unanswered = std::move(census.unanswered)};
-  for (api::ClientLimit& limit : local_.limits().in_force(jobs_.clock().wall_now())) {
+  for (api::ClientLimit& limit : local_.limits().in_force(core_.clock.wall_now())) {
     if (limit.client == action.client) change.limit = std::move(limit);
   }
   const auto results = co_await push(census.answered, std::move(disconnected));
@@ -174,7 +185,7 @@ Task<Result<api::ClientChange>> ClientDirectory::act_on_main(ClientAction action
 
 /// Checks that the action has an object, and applies what it changes in the limits.
 Result<void> ClientDirectory::check_and_apply(const ClientAction& action, const Census& census) {
-  const Nanos now = jobs_.clock().wall_now();
+  const Nanos now = core_.clock.wall_now();
   LimitTable& limits = local_.limits();
   const bool is_limited = limits.share_of(action.client, now) > 0;
   if (action.kind == ClientAction::Kind::lift && !is_limited) {
@@ -197,20 +208,21 @@ Result<void> ClientDirectory::check_and_apply(const ClientAction& action, const 
 }
 
 Task<std::vector<RaftServerView>> ClientDirectory::other_servers() {
-  RaftConfigurationView view = co_await cluster_.raft_configuration();
-  std::erase_if(view.servers, [this](const RaftServerView& one) { return one.id == node_id_; });
+  RaftConfigurationView view = co_await core_.cluster.raft_configuration();
+  std::erase_if(view.servers,
+                [this](const RaftServerView& one) { return one.id == core_.node_id; });
   co_return std::move(view.servers);
 }
 
 Task<ClientDirectory::Census> ClientDirectory::take_census(std::string client, Nanos timeout) {
   const std::vector<RaftServerView> servers = co_await other_servers();
-  auto replies = co_await api::ask_all(jobs_.loop(), "clients", servers, [&](const auto& server) {
-    return api::ask(rpc_, server.address, client_usage_rpc, {client}, timeout);
+  auto replies = co_await api::ask_all(core_.main, "clients", servers, [&](const auto& server) {
+    return api::ask(core_.rpc, server.address, client_usage_rpc, {client}, timeout);
   });
   ClientUsageReply own = usage_reply(local_, client);
   Census census{.is_partial = own.is_partial};
   std::vector<ServerRows> rows;
-  rows.push_back({node_name_, std::move(own.clients)});
+  rows.push_back({core_.node_name, std::move(own.clients)});
   for (std::size_t n = 0; n < servers.size(); ++n) {
     if (!replies[n]) {
       census.unanswered.push_back(unanswered_by(servers[n], replies[n].error()));
@@ -230,8 +242,8 @@ Task<std::vector<Result<void>>> ClientDirectory::push(std::vector<RaftServerView
                                                       std::string disconnected) {
   const ClientControlCall call{.limits = local_.limits().entries(),
                                .disconnected = std::move(disconnected)};
-  co_return co_await api::ask_all(jobs_.loop(), "clients", servers, [&](const auto& server) {
-    return api::ask(rpc_, server.address, client_control_rpc, call);
+  co_return co_await api::ask_all(core_.main, "clients", servers, [&](const auto& server) {
+    return api::ask(core_.rpc, server.address, client_control_rpc, call);
   });
 }
 

@@ -6,18 +6,14 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "api/model/clients.h"
-#include "api/rpc/rpc.h"
-#include "base/jobs/runner.h"
 #include "base/run/condition.h"
 #include "daemon/clients/local_clients.h"
 #include "daemon/clients/messages.h"
-#include "daemon/members/operations.h"
+#include "daemon/subsystem/subsystem.h"
 
 namespace conclave::daemon {
 
@@ -30,23 +26,20 @@ struct ClientAction {
   Nanos duration{};  ///< Zero = until it is lifted.
 };
 
-class ClientDirectory {
+class ClientDirectory final : public Subsystem {
  public:
-  /// All references outlive this object.
-  ClientDirectory(JobRunner& jobs, ClusterOperations& cluster, api::Rpc& rpc,
-                  api::RpcHandlers& handlers, std::string node_id, std::string node_name);
+  explicit ClientDirectory(const ServerCore& core);
 
-  LocalClients& local() { return local_; }
+  void add_routes(api::Router& router, ServerContext& front) override;
+  void attach(AccessContext& front) override;
+  void add_node_facts(problems::NodeFacts& facts) const override;
+  Task<void> add_cluster_facts(problems::Facts* facts, AccessContext* front) override;
 
   /// Lists the first `count` clients in that order. It waits a second at most for other servers.
   /// Calls that come close together share one round of questions. Any loop.
   Task<api::ClientReport> report(const ClientOrder* order, std::size_t count);
   /// Lists the first `count` clients that ClientReport::unpermitted is about. Any loop.
   Task<api::ClientReport> report_unpermitted(std::size_t count);
-  /// `find` returns this server's part of that list. Call it before the server starts.
-  void find_unpermitted_with(std::function<Task<std::vector<api::UnpermittedClient>>()> find) {
-    find_unpermitted_ = std::move(find);
-  }
   /// Fails with ErrorCode::not_found if no server that answers knows the client, or for
   /// Kind::lift, its limit. Any loop.
   Task<Result<api::ClientChange>> act(ClientAction action);
@@ -75,17 +68,13 @@ class ClientDirectory {
   void learn(const std::vector<LimitEntry>& limits);
   Task<ClientUsageReply> answer_usage(ClientUsageCall call);
 
-  JobRunner& jobs_;
-  ClusterOperations& cluster_;
-  api::Rpc& rpc_;
-  const std::string node_id_;
-  const std::string node_name_;
-  LocalClients local_{jobs_};
-  std::function<Task<std::vector<api::UnpermittedClient>>()> find_unpermitted_;
+  const ServerCore& core_;
+  LocalClients local_{core_.jobs};
+  AccessContext* first_front_ = nullptr;  ///< Its loop finds the clients without permissions.
   Census census_;
   Nanos census_valid_until_ = Nanos::min();  ///< Boot time.
   bool is_counting_ = false;
-  Condition counted_{jobs_.loop()};
+  Condition counted_{core_.main};
   Job& spread_job_;
 };
 

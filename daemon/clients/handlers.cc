@@ -1,8 +1,9 @@
-#include "daemon/http/operator/clients.h"
+// The handlers of /v1/operator/clients. Any server answers, also without a leader.
 
 #include <fmt/format.h>
 
 #include <chrono>
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -14,14 +15,13 @@
 #include "daemon/acl/tokens.h"
 #include "daemon/clients/directory.h"
 #include "daemon/http/parameters.h"
+#include "daemon/http/routes.h"
 
 namespace conclave::daemon {
 namespace {
 
 constexpr std::size_t listed_clients_default = 50;
 constexpr Nanos client_limit_duration_max = std::chrono::days(365);
-
-Error no_client_directory() { return {ErrorCode::not_found, "no accounts of clients are kept"}; }
 
 Result<std::size_t> listed_clients_of(const api::Request& request) {
   const auto text = request.parameter("limit");
@@ -56,52 +56,46 @@ Result<ClientAction> client_action_of(const api::Request& request, ClientAction:
   return action;
 }
 
-Task<api::Response> act_on_client(ServerContext* context, api::Request request,
-                                  ClientAction::Kind kind, const char* audited_as) {
+Task<api::Response> act_on_client(ClientDirectory* clients, ClientAction::Kind kind,
+                                  const char* audited_as, ServerContext*, Requester,
+                                  api::Request request, std::string) {
   const auto action = client_action_of(request, kind);
   if (!action) co_return api::error_response(action.error());
-  if (context->clients == nullptr) co_return api::error_response(no_client_directory());
   // The operator may be that client, and must still get the response. The connection returns to
   // its client with its next request.
   if (request.connection != nullptr) request.connection->belong_to("");
-  const auto change = co_await context->clients->act(*action);
+  const auto change = co_await clients->act(*action);
   if (!change) co_return api::error_response(change.error());
   if (request.audit != nullptr) request.audit->changes.push_back({audited_as, action->client});
   co_return api::json_response(api::to_json(*change));
 }
 
-}  // namespace
-
-Task<api::Response> client_routes::list(ServerContext* context, Requester requester,
-                                        api::Request request, std::string) {
+Task<api::Response> list_clients(ClientDirectory* clients, ServerContext* context,
+                                 Requester requester, api::Request request, std::string) {
   const auto order = find_client_order(request.parameter("sort").value_or("cpu"));
   if (!order) co_return api::error_response(order.error());
   const auto count = listed_clients_of(request);
   if (!count) co_return api::error_response(count.error());
-  if (context->clients == nullptr) co_return api::error_response(no_client_directory());
   if (request.parameter("unpermitted")) {
-    co_return api::json_response(
-        api::to_json(co_await context->clients->report_unpermitted(*count)));
+    co_return api::json_response(api::to_json(co_await clients->report_unpermitted(*count)));
   }
-  api::ClientReport report = co_await context->clients->report(*order, *count);
+  api::ClientReport report = co_await clients->report(*order, *count);
   describe_tokens(*context, requester, report);
   co_return api::json_response(api::to_json(report));
 }
 
-Task<api::Response> client_routes::limit(ServerContext* context, Requester, api::Request request,
-                                         std::string) {
-  return act_on_client(context, std::move(request), ClientAction::Kind::limit, "client.limit");
-}
+}  // namespace
 
-Task<api::Response> client_routes::lift(ServerContext* context, Requester, api::Request request,
-                                        std::string) {
-  return act_on_client(context, std::move(request), ClientAction::Kind::lift, "client.unlimit");
-}
-
-Task<api::Response> client_routes::disconnect(ServerContext* context, Requester,
-                                              api::Request request, std::string) {
-  return act_on_client(context, std::move(request), ClientAction::Kind::disconnect,
-                       "client.disconnect");
+void ClientDirectory::add_routes(api::Router& router, ServerContext& front) {
+  add_endpoint(router, front, {api::Method::get, "/v1/operator/clients"},
+               std::bind_front(list_clients, this));
+  add_endpoint(router, front, {api::Method::put, "/v1/operator/clients/limit"},
+               std::bind_front(act_on_client, this, ClientAction::Kind::limit, "client.limit"));
+  add_endpoint(router, front, {api::Method::del, "/v1/operator/clients/limit"},
+               std::bind_front(act_on_client, this, ClientAction::Kind::lift, "client.unlimit"));
+  add_endpoint(
+      router, front, {api::Method::post, "/v1/operator/clients/disconnect"},
+      std::bind_front(act_on_client, this, ClientAction::Kind::disconnect, "client.disconnect"));
 }
 
 }  // namespace conclave::daemon

@@ -4,5 +4,4 @@ conclave_library(
        daemon_tables daemon_state daemon_read daemon_snapshot daemon_consul_snapshot daemon_replica
        daemon_request daemon_members daemon_security daemon_stream daemon_locks daemon_acl
        daemon_etcd_service daemon_federation daemon_zookeeper_service daemon_zookeeper_server
-       daemon_backup daemon_verification daemon_trends daemon_clients daemon_problems daemon_space
        daemon_agentless fmt::fmt PkgConfig::RE2)

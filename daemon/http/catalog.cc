@@ -197,10 +197,8 @@ Task<api::Response> commit_body(ServerContext* context, Requester requester, api
 Task<api::Response> catalog::datacenters(ServerContext* context, Requester, api::Request,
                                          std::string) {
   std::vector<std::string> names{context->settings->datacenter};
-  if (context->federation != nullptr) {
-    const auto view = context->federation->view();
-    for (const api::DatacenterStatus& other : view->others) names.push_back(other.name);
-  }
+  const auto view = context->federation.view();
+  for (const api::DatacenterStatus& other : view->others) names.push_back(other.name);
   return answered(api::json_response(api::to_json(names)));
 }
 

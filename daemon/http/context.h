@@ -1,7 +1,7 @@
 #pragma once
 
-/// What every handler of the servers' endpoints works with. One per loop, built by
-/// cli/agent/process; handlers hold a pointer.
+/// The context of every HTTP handler of a server. daemon/server builds one for each front, and
+/// handlers hold a pointer to it. It holds no subsystem (daemon/subsystem/subsystem.h).
 
 #include <functional>
 #include <map>
@@ -29,22 +29,14 @@ namespace conclave::daemon {
 namespace etcd {
 struct Keyspace;
 }
-namespace problems {
-class Monitor;
-}
 namespace zookeeper {
 class WatchReports;
 }
-class Backups;
-class ClientDirectory;
-class FileShrinker;
 class Federation;
 class HistoryGuard;
 class LeaderForwarder;
 class SecurityOperations;
 class SnapshotService;
-class Trends;
-class Verifier;
 
 /// Coordinates that were sent since the last command with some, by lower-case node.
 struct GatheredCoordinates {
@@ -63,20 +55,14 @@ struct ServerWide {
 struct ServerContext : AccessContext {
   ClusterOperations& cluster;
   LeaderForwarder& forwarder;
-  SnapshotService* snapshots = nullptr;    ///< None in some tests, which do not ask for them.
-  KeyringOperations* keyring = nullptr;    ///< None: nodes talk in the clear.
-  SecurityOperations* security = nullptr;  ///< Null only in tests.
-  etcd::Keyspace* keyspace = nullptr;      ///< Null only in tests.
+  SnapshotService& snapshots;
+  SecurityOperations& security;
+  HistoryGuard& history;
+  Federation& federation;
+  etcd::Keyspace& keyspace;
+  zookeeper::WatchReports& zookeeper_watches;
+  KeyringOperations* keyring = nullptr;  ///< None: nodes talk in the clear.
   ZkAdvertise zookeeper_port = {};  ///< This server's, which the state lacks just after a start.
-  zookeeper::WatchReports* zookeeper_watches = nullptr;  ///< Null only in tests.
-  Federation* federation = nullptr;                      ///< Null only in tests, like the rest.
-  Backups* backups = nullptr;
-  Verifier* verifier = nullptr;
-  Trends* trends = nullptr;
-  problems::Monitor* problems = nullptr;
-  ClientDirectory* clients = nullptr;
-  FileShrinker* shrinker = nullptr;
-  HistoryGuard* history = nullptr;
   /// Answers a request as one of this server's own agent. The response is never parked.
   std::function<Task<api::Response>(api::Request)> ask_self = nullptr;
   std::shared_ptr<ServerWide> wide = std::make_shared<ServerWide>();

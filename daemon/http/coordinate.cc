@@ -157,8 +157,7 @@ Task<api::Response> coordinate::datacenters(ServerContext* context, Requester, a
                                             std::string) {
   if (!context->settings->coordinates) co_return coordinates_disabled();
   const RaftConfigurationView view = co_await context->cluster.raft_configuration();
-  const auto known = context->federation != nullptr ? context->federation->view()
-                                                    : std::make_shared<const FederationView>();
+  const auto known = context->federation.view();
   const auto points = fit_coordinates(known->others.size() + 1, known->distances);
   ListOutput output;
   JsonList list(output);

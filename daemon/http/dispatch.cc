@@ -40,6 +40,12 @@ constexpr std::uint64_t archive_bytes_max = 64ull << 30;
 /// A snapshot for another datacenter is held in memory.
 constexpr std::uint64_t passed_archive_bytes_max = 48 << 20;
 
+/// The router owns it, and outlives its requests.
+struct Binding {
+  api::RouteKey route;
+  std::function<Handler> handler;
+};
+
 struct EndpointPermission {
   Permission permission;
   api::Resource resource;
@@ -85,7 +91,7 @@ void take_body(api::Route& route, const RouteRow& row, ServerContext& context) {
     if (!check_whole(permission, *at, requester_of(head, *at->settings))) {
       return std::make_shared<NoUpload>();
     }
-    return std::make_shared<SnapshotUpload>(at->loop, *at->snapshots);
+    return std::make_shared<SnapshotUpload>(at->loop, at->snapshots);
   };
 }
 
@@ -100,16 +106,12 @@ Result<void> check(const RouteRow& row, ServerContext& context, const Requester&
   return {};
 }
 
-Task<api::Response> check_and_handle(const Endpoint* endpoint, ServerContext* context,
+Task<api::Response> check_and_handle(const Binding* endpoint, ServerContext* context,
                                      Requester requester, api::Request request, std::string rest) {
   if (const auto allowed = check(*endpoint->route, *context, requester, request, rest); !allowed) {
     return answered(api::error_response(allowed.error()));
   }
   return endpoint->handler(context, std::move(requester), std::move(request), std::move(rest));
-}
-
-bool is_secondary(const ServerContext& context) {
-  return context.federation != nullptr && context.federation->is_secondary();
 }
 
 /// Other reads catch up with the leader by themselves before they look at the token, and a stale
@@ -126,7 +128,7 @@ bool would_deny(const RouteRow& row, ServerContext& context, const Requester& re
          !check_whole(row.permission, context, requester);
 }
 
-Task<api::Response> catch_up_and_handle(const Endpoint* endpoint, ServerContext* context,
+Task<api::Response> catch_up_and_handle(const Binding* endpoint, ServerContext* context,
                                         Requester requester, api::Request request,
                                         std::string rest) {
   const auto current = co_await catch_up(
@@ -144,7 +146,7 @@ bool is_meant_to_wait(const RouteRow& row, const api::Request& request) {
 }
 
 /// The log shows the endpoint's pattern, because a path may contain a key or a secret.
-Task<api::Response> handle_and_time(const Endpoint* endpoint, ServerContext* context,
+Task<api::Response> handle_and_time(const Binding* endpoint, ServerContext* context,
                                     Requester requester, api::Request request, std::string rest) {
   const Flow flow = requester.flow;
   const std::string method = request.method_text;
@@ -162,18 +164,20 @@ Task<api::Response> handle_and_time(const Endpoint* endpoint, ServerContext* con
   co_return response;
 }
 
-api::HandlerFunction local_handler_of(const Endpoint& endpoint, ServerContext& context) {
-  api::HandlerFunction here = [bound = &endpoint, at = &context](api::Request request,
-                                                                 std::string rest) {
+api::HandlerFunction local_handler_of(const std::shared_ptr<const Binding>& endpoint,
+                                      ServerContext& context) {
+  api::HandlerFunction here = [bound = endpoint, at = &context](api::Request request,
+                                                                std::string rest) {
     const RouteRow& row = *bound->route;
     Requester requester = requester_of(request, *at->settings);
     if (row.permission == none) requester.token.clear();
     if (row.scope == Scope::here) requester.datacenter.clear();
     requester.flow =
         flow_of(*at, requester, request.connection.get(), api::keeps_alive(request, row));
-    return handle_and_time(bound, at, std::move(requester), std::move(request), std::move(rest));
+    return handle_and_time(bound.get(), at, std::move(requester), std::move(request),
+                           std::move(rest));
   };
-  const RouteRow& row = *endpoint.route;
+  const RouteRow& row = *endpoint->route;
   if (row.has(api::Trait::relayed)) return relayed_while_stalled(std::move(here), context);
   if (row.by == api::AnsweredBy::any_server) return here;
   api::HandlerFunction at_leader = context.forwarder.at_leader(here);
@@ -185,16 +189,17 @@ api::HandlerFunction local_handler_of(const Endpoint& endpoint, ServerContext& c
   };
 }
 
-api::HandlerFunction handler_of(const Endpoint& endpoint, ServerContext& context) {
+api::HandlerFunction handler_of(const std::shared_ptr<const Binding>& endpoint,
+                                ServerContext& context) {
   api::HandlerFunction local = local_handler_of(endpoint, context);
-  const RouteRow* const row = &*endpoint.route;
+  const RouteRow* const row = &*endpoint->route;
   if (row->scope == Scope::here || row->scope == Scope::any) return local;
   return [row, at = &context, local = std::move(local)](api::Request request, std::string rest) {
     if (is_for_elsewhere(*at, request) &&
         !(row->has(api::Trait::mirrored) && use_mirror(*at, rest, request))) {
       return pass_on(at, std::move(request));
     }
-    if (row->scope == Scope::primary && is_secondary(*at)) {
+    if (row->scope == Scope::primary && at->federation.is_secondary()) {
       return change_acl_at_owner(at, &local, std::move(request), std::move(rest));
     }
     return local(std::move(request), std::move(rest));
@@ -203,13 +208,17 @@ api::HandlerFunction handler_of(const Endpoint& endpoint, ServerContext& context
 
 }  // namespace
 
+void add_endpoint(api::Router& router, ServerContext& context, api::RouteKey route,
+                  std::function<Handler> handler) {
+  const auto binding = std::make_shared<const Binding>(route, std::move(handler));
+  api::Route added = api::route_for(*route, handler_of(binding, context));
+  take_body(added, *route, context);
+  router.add(std::move(added));
+}
+
 void add_endpoints(api::Router& router, ServerContext& context,
                    std::span<const Endpoint> endpoints) {
-  for (const Endpoint& endpoint : endpoints) {
-    api::Route route = api::route_for(*endpoint.route, handler_of(endpoint, context));
-    take_body(route, *endpoint.route, context);
-    router.add(std::move(route));
-  }
+  for (const Endpoint& one : endpoints) add_endpoint(router, context, one.route, one.handler);
 }
 
 }  // namespace conclave::daemon

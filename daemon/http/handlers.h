@@ -31,9 +31,6 @@ Handler disabled, removed;
 namespace autopilot {
 Handler read_configuration, write_configuration, health, state;
 }
-namespace backups {
-Handler report, schedule, stop, request, confirm_recovery;
-}
 namespace ca {
 Handler roots;
 }
@@ -89,7 +86,7 @@ namespace security {
 Handler report, change, create_join_token, remove_join_token;
 }
 namespace servers {
-Handler configuration, list_problems, recent_metrics, remove_peer, settings, transfer_leader, usage;
+Handler configuration, remove_peer, settings, transfer_leader, usage;
 }
 namespace search_view {
 Handler names;
@@ -111,9 +108,6 @@ Handler watch;
 }
 namespace txn {
 Handler run;
-}
-namespace verification {
-Handler read, begin;
 }
 namespace zookeeper_view {
 Handler status, node, sessions, session, watches, identities, set_identity, remove_identity,

@@ -3,8 +3,6 @@
 #include "daemon/federation/acl_copy.h"
 #include "daemon/federation/mirror_feed.h"
 #include "daemon/http/federation/failover.h"
-#include "daemon/http/operator/clients.h"
-#include "daemon/http/operator/defrag.h"
 #include "daemon/http/parameters.h"
 #include "daemon/http/views/obstacle_view.h"
 #include "daemon/request/path.h"
@@ -136,21 +134,6 @@ constexpr Endpoint server_endpoints[] = {
     {{get, "/v1/operator/autopilot/state"}, autopilot::state},
     {{get, "/v1/operator/history"}, history::read_configuration},
     {{put, "/v1/operator/history"}, history::write_configuration},
-    {{get, "/v1/operator/backup"}, backups::report},
-    {{put, "/v1/operator/backup"}, backups::schedule},
-    {{del, "/v1/operator/backup"}, backups::stop},
-    {{post, "/v1/operator/backup/snapshot"}, backups::request},
-    {{post, "/v1/operator/confirm-recovery"}, backups::confirm_recovery},
-    {{get, "/v1/operator/verification"}, verification::read},
-    {{put, "/v1/operator/verification"}, verification::begin},
-    {{get, "/v1/operator/defrag"}, defrag::report},
-    {{put, "/v1/operator/defrag"}, defrag::begin},
-    {{get, "/v1/operator/problems"}, servers::list_problems},
-    {{get, "/v1/operator/recent-metrics"}, servers::recent_metrics},
-    {{get, "/v1/operator/clients"}, client_routes::list},
-    {{put, "/v1/operator/clients/limit"}, client_routes::limit},
-    {{del, "/v1/operator/clients/limit"}, client_routes::lift},
-    {{post, "/v1/operator/clients/disconnect"}, client_routes::disconnect},
     {{get, "/v1/operator/usage"}, servers::usage},
     {{get, "/v1/operator/feature-level"}, upgrade::read_level},
     {{put, "/v1/operator/feature-level"}, upgrade::raise_level},

@@ -2,6 +2,7 @@
 
 /// Binds the handlers of a server to their routes, whose rows are in api/rest/routes.h.
 
+#include <functional>
 #include <span>
 
 #include "api/http/message.h"
@@ -17,11 +18,14 @@ struct Endpoint {
   Handler* handler;
 };
 
-/// `endpoints` and `context` must outlive the router.
+/// Binds a handler, which may hold its subsystem. `context` must outlive the router.
+void add_endpoint(api::Router& router, ServerContext& context, api::RouteKey route,
+                  std::function<Handler> handler);
 void add_endpoints(api::Router& router, ServerContext& context,
                    std::span<const Endpoint> endpoints);
 
-/// Everything that servers answer to clients. One router and context per loop.
+/// Adds all that servers answer to clients, except for the routes of subsystems. Each loop has its
+/// own routers and context.
 void add_server_routes(api::Router& router, ServerContext& context);
 
 /// What servers answer only to other nodes, about other datacenters.

@@ -66,7 +66,7 @@ struct TaskWaiter {
 class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
  public:
   WaitQueue(AccessContext& context, std::string queue)
-      : context_(context), queue_(std::move(queue)), order_(context.service<WorkerOrder>()) {}
+      : context_(context), queue_(std::move(queue)), order_(worker_order_of(context)) {}
   ~WaitQueue() {
     for (const auto& waiter : waiters_) order_->leave(queue_, waiter->ticket);
   }
@@ -238,8 +238,6 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
   std::unique_ptr<QueueSubscriber> subscriber_;
 };
 
-namespace {
-
 /// The wait queues of one loop.
 class WaitQueues {
  public:
@@ -254,11 +252,23 @@ class WaitQueues {
   std::map<std::string, std::weak_ptr<WaitQueue>> queues_;
 };
 
+namespace {
+
+WaitQueues& wait_queues_of(AccessContext& context) {
+  if (context.wait_queues == nullptr) context.wait_queues = std::make_shared<WaitQueues>();
+  return *context.wait_queues;
+}
+
 }  // namespace
 
+std::shared_ptr<WorkerOrder> worker_order_of(AccessContext& context) {
+  if (context.worker_order == nullptr) context.worker_order = std::make_shared<WorkerOrder>();
+  return context.worker_order;
+}
+
 TaskWait::TaskWait(AccessContext& context, Requester requester, Command command)
-    : queue_(context.service<WaitQueues>()->find_or_create(
-          context, body_as<TakeTask>(command.body)->queue)) {
+    : queue_(
+          wait_queues_of(context).find_or_create(context, body_as<TakeTask>(command.body)->queue)) {
   // The request's audit entry may be destroyed before an attempt finishes.
   note_changes(requester, command.body);
   requester.audit = nullptr;

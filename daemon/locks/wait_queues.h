@@ -21,6 +21,9 @@
 
 namespace conclave::daemon {
 
+/// Returns the order of the workers that wait on this loop, and on the loops that share it.
+std::shared_ptr<WorkerOrder> worker_order_of(AccessContext& context);
+
 struct TakenTask {
   std::uint64_t id = 0;
   std::uint64_t attempt = 0;  ///< The revision at which it was taken.

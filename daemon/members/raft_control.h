@@ -1,6 +1,6 @@
 #pragma once
 
-/// What membership asks of Raft: a port over raft::Host, which cli/agent/process implements and
+/// What membership asks of Raft: a port over raft::Host, which daemon/server implements and
 /// tests fake. Main thread. Before this server has a log it answers as a server of no cluster: no
 /// servers, no leader.
 

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <utility>
 
-namespace conclave::daemon::problems {
+namespace conclave::daemon {
 
 std::vector<api::SettingDifference> setting_differences(const SettingsByNode& by_node) {
   std::set<std::string_view> names;
@@ -28,4 +28,4 @@ std::vector<api::SettingDifference> setting_differences(const SettingsByNode& by
   return found;
 }
 
-}  // namespace conclave::daemon::problems
+}  // namespace conclave::daemon

@@ -8,11 +8,11 @@
 
 #include "api/model/operator.h"
 
-namespace conclave::daemon::problems {
+namespace conclave::daemon {
 
 using SettingsByNode = std::map<std::string, std::map<std::string, std::string>>;
 
 /// In the order of the settings' names. A server that lacks a setting has the value "".
 std::vector<api::SettingDifference> setting_differences(const SettingsByNode& by_node);
 
-}  // namespace conclave::daemon::problems
+}  // namespace conclave::daemon

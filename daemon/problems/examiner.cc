@@ -58,21 +58,22 @@ void add_failed_members(Facts& facts) {
 
 }  // namespace
 
-Examiner::Examiner(Parts parts)
-    : parts_(std::move(parts)),
-      sampler_(parts_.node_name, parts_.jobs.metrics(), clock_, parts_.complete_node),
-      monitor_(parts_.jobs, parts_.node_name, true, [this] { return examine(); }) {
-  api::serve(parts_.handlers, node_facts_rpc,
+Examiner::Examiner(const ServerCore& core, FactSources sources)
+    : core_(core),
+      sources_(std::move(sources)),
+      sampler_(core_.node_name, core_.metrics, core_.clock, sources_.add_node_facts),
+      monitor_(core_.jobs, core_.node_name, true, [this] { return examine(); }) {
+  api::serve(core_.handlers, node_facts_rpc,
              [this](const api::RpcPeer&, api::NoRequest) { return sampler_.sample(); });
-  api::serve(parts_.handlers, problems_rpc,
+  api::serve(core_.handlers, problems_rpc,
              [this](const api::RpcPeer&, api::NoRequest) { return answer_follower(); });
 }
 
 /// A learner never campaigns, so it remembers a leader that is long gone.
 LeaderInfo Examiner::live_leader() const {
-  LeaderInfo leader = parts_.replica.leader();
+  LeaderInfo leader = core_.replica.leader();
   ReadPermit contact;
-  parts_.replica.read_permit_now(Consistency::stale, contact);
+  core_.replica.read_permit_now(Consistency::stale, contact);
   const bool is_silent = !leader.is_leader && contact.last_contact_ms > leader_silence_ms_max;
   return is_silent ? LeaderInfo{} : leader;
 }
@@ -81,7 +82,7 @@ Task<api::ProblemReport> Examiner::examine() {
   const LeaderInfo leader = live_leader();
   std::optional<Error> leader_error;
   if (!leader.is_leader && !leader.leader_address.empty()) {
-    auto report = co_await api::ask(parts_.rpc, leader.leader_address, problems_rpc, {});
+    auto report = co_await api::ask(core_.rpc, leader.leader_address, problems_rpc, {});
     if (report) co_return std::move(*report);
     leader_error = report.error();
   }
@@ -89,28 +90,27 @@ Task<api::ProblemReport> Examiner::examine() {
 }
 
 Task<Result<api::ProblemReport>> Examiner::answer_follower() {
-  if (!parts_.replica.leader().is_leader)
-    co_return fail(ErrorCode::no_leader, "it no longer leads");
+  if (!core_.replica.leader().is_leader) co_return fail(ErrorCode::no_leader, "it no longer leads");
   co_return co_await monitor_.report();
 }
 
 Task<Facts> Examiner::collect(LeaderInfo leader, std::optional<Error> leader_error) {
-  Facts facts{.self = parts_.node_name, .nodes = {sampler_.sample()}};
-  const RaftConfigurationView view = co_await parts_.cluster.raft_configuration();
+  Facts facts{.self = core_.node_name, .nodes = {sampler_.sample()}};
+  const RaftConfigurationView view = co_await core_.cluster.raft_configuration();
   Answers answers;
   std::vector<Task<bool>> work;
   work.push_back(refresh_state());
   work.push_back(ask_servers(view, &answers));
   work.push_back(add_removed_split_servers(view, &facts));
   if (leader.is_leader) work.push_back(add_security(&facts));
-  const auto done = co_await run_together(&parts_.jobs.loop(), "problems", std::move(work));
-  const auto health = co_await parts_.cluster.autopilot_report();
+  const auto done = co_await run_together(&core_.main, "problems", std::move(work));
+  const auto health = co_await core_.cluster.autopilot_report();
   if (health) facts.failure_tolerance = health->failure_tolerance;
 
   leader = live_leader();
   for (std::size_t n = 0; n < view.servers.size(); ++n) {
     const RaftServerView& member = view.servers[n];
-    const bool is_self = equal_ignoring_case(member.name, parts_.node_name);
+    const bool is_self = equal_ignoring_case(member.name, core_.node_name);
     if (leader.is_leader ? is_self : member.id == leader.leader_id) facts.leader = member.name;
     ServerFacts& server = facts.servers.emplace_back(
         ServerFacts{.name = member.name, .address = member.address, .is_voter = member.voter});
@@ -135,7 +135,7 @@ Task<Facts> Examiner::collect(LeaderInfo leader, std::optional<Error> leader_err
   // A new server may know its leader before the member table has its own name.
   if (facts.leader.empty()) facts.leader = leader.leader_address;
 
-  facts.now = clock_.wall_now();
+  facts.now = core_.clock.wall_now();
   facts.state = state_;
   if (facts.nodes.front().sign_of_life.empty()) add_failed_members(facts);
   if (facts.leader.empty()) {
@@ -152,24 +152,24 @@ Task<Facts> Examiner::collect(LeaderInfo leader, std::optional<Error> leader_err
                                    ? "the leader sent no report: " + why_unanswered(*leader_error)
                                    : "the leader has just changed"});
   }
-  if (!parts_.jobs.is_stopped()) co_await parts_.complete_cluster(&facts, view);
+  if (!core_.jobs.is_stopped()) co_await sources_.add_cluster_facts(&facts, view);
   co_return facts;
 }
 
 Task<Examiner::Answer> Examiner::ask_server(RaftServerView server, Nanos timeout) {
-  if (equal_ignoring_case(server.name, parts_.node_name)) co_return Answer{NodeFacts{}};
-  const Nanos before = clock_.wall_now();
-  Answer answer{co_await api::ask(parts_.rpc, server.address, node_facts_rpc, {}, timeout)};
+  if (equal_ignoring_case(server.name, core_.node_name)) co_return Answer{NodeFacts{}};
+  const Nanos before = core_.clock.wall_now();
+  Answer answer{co_await api::ask(core_.rpc, server.address, node_facts_rpc, {}, timeout)};
   if (answer.facts) {
     answer.clock_ahead = certainly_ahead(std::chrono::milliseconds(answer.facts->time_ms), before,
-                                         clock_.wall_now());
+                                         core_.clock.wall_now());
   }
   co_return answer;
 }
 
 Task<bool> Examiner::ask_servers(RaftConfigurationView view, Answers* answers) {
   *answers = co_await api::ask_all(
-      parts_.jobs.loop(), "problems", view.servers,
+      core_.main, "problems", view.servers,
       [this](const auto& server) { return ask_server(server, node_facts_rpc.timeout); });
   co_return true;
 }
@@ -188,7 +188,7 @@ Task<bool> Examiner::add_removed_split_servers(RaftConfigurationView view, Facts
     }
   }
   Answers answers = co_await api::ask_all(
-      parts_.jobs.loop(), "problems", removed,
+      core_.main, "problems", removed,
       [this](const auto& server) { return ask_server(server, removed_server_timeout); });
   for (Answer& answer : answers) {
     if (answer.facts && answer.facts->split_index > 0)
@@ -198,11 +198,11 @@ Task<bool> Examiner::add_removed_split_servers(RaftConfigurationView view, Facts
 }
 
 Task<bool> Examiner::add_security(Facts* facts) {
-  if (clock_.boot_now() >= security_valid_until_) {
-    auto report = co_await parts_.security_report();
+  if (core_.clock.boot_now() >= security_valid_until_) {
+    auto report = co_await sources_.security_report();
     if (!report) co_return false;
     security_valid_until_ =
-        clock_.boot_now() + std::chrono::seconds(report->nodes.size() / nodes_per_second);
+        core_.clock.boot_now() + std::chrono::seconds(report->nodes.size() / nodes_per_second);
     security_ = std::move(*report);
   }
   facts->security = security_;
@@ -211,20 +211,20 @@ Task<bool> Examiner::add_security(Facts* facts) {
 
 /// Returns false if there is no recent scan, which a hanging disk can cause.
 Task<bool> Examiner::refresh_state() {
-  if (clock_.boot_now() < state_valid_until_) co_return true;
-  if (!is_scanning_ && !parts_.jobs.is_stopped()) {
+  if (core_.clock.boot_now() < state_valid_until_) co_return true;
+  if (!is_scanning_ && !core_.jobs.is_stopped()) {
     is_scanning_ = true;
-    auto frozen = std::make_shared<std::optional<GenerationStore::Frozen>>(parts_.store.freeze());
+    auto frozen = std::make_shared<std::optional<GenerationStore::Frozen>>(core_.store.freeze());
     thread_.post([this, frozen] {
       const Nanos began = thread_cpu_time();
       const SkipDamagedRows skipping([](std::string_view) {});
-      StateFacts state = scan_state((*frozen)->snapshot.rows(), clock_.wall_now());
+      StateFacts state = scan_state((*frozen)->snapshot.rows(), core_.clock.wall_now());
       frozen->reset();
       const Nanos cost = thread_cpu_time() - began;
-      parts_.jobs.loop().post([this, state = std::move(state), cost] {
+      core_.main.post([this, state = std::move(state), cost] {
         state_ = state;
         state_valid_until_ =
-            cost < costly_scan ? Nanos{} : clock_.boot_now() + cost * rest_per_work;
+            cost < costly_scan ? Nanos{} : core_.clock.boot_now() + cost * rest_per_work;
         is_scanning_ = false;
         scanned_.notify_all();
       });

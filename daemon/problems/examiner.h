@@ -14,15 +14,12 @@
 #include "api/codec/writer.h"
 #include "api/model/problem.h"
 #include "api/rpc/call.h"
-#include "api/rpc/rpc.h"
-#include "base/jobs/runner.h"
-#include "daemon/members/operations.h"
 #include "daemon/problems/facts.h"
 #include "daemon/problems/monitor.h"
 #include "daemon/problems/node_sampler.h"
-#include "daemon/replica/replica.h"
 #include "daemon/store/step_thread.h"
 #include "daemon/store/store.h"
+#include "daemon/subsystem/subsystem.h"
 
 namespace conclave::daemon::problems {
 
@@ -48,29 +45,21 @@ inline constexpr api::RpcCall<api::NoRequest, AsJson<NodeFacts>> node_facts_rpc{
 inline constexpr api::RpcCall<api::NoRequest, AsJson<api::ProblemReport>> problems_rpc{
     api::RpcMethod::problems, api::RpcCaller::server, std::chrono::seconds(5)};
 
-class Examiner {
+/// The server supplies its own facts and those of its subsystems.
+struct FactSources {
+  std::function<void(NodeFacts&)> add_node_facts;
+  /// Only the leader calls it. It asks all servers, and waits a few seconds for dead ones.
+  std::function<Task<Result<api::SecurityReport>>()> security_report;
+  std::function<Task<void>(Facts*, RaftConfigurationView)> add_cluster_facts;
+};
+
+class Examiner final : public Subsystem {
  public:
-  /// All references outlive the examiner.
-  struct Parts {
-    JobRunner& jobs;
-    GenerationStore& store;
-    Replica& replica;
-    ClusterOperations& cluster;
-    api::Rpc& rpc;
-    api::RpcHandlers& handlers;
-    std::string node_name;
-    std::function<void(NodeFacts&)> complete_node;
-    /// Only called on the leader. It asks all servers, and waits a few seconds for dead ones.
-    std::function<Task<Result<api::SecurityReport>>()> security_report;
-    /// Adds the reports of the other subsystems from this server's state, without waiting.
-    std::function<Task<void>(Facts*, RaftConfigurationView)> complete_cluster;
-  };
+  Examiner(const ServerCore& core, FactSources sources);
 
-  explicit Examiner(Parts parts);
-
-  Monitor& monitor() { return monitor_; }
-  /// Ends the thread that scans the state. Call it before the store is closed.
-  void stop() { thread_.stop(); }
+  void add_routes(api::Router& router, ServerContext& front) override;
+  /// Ends the thread that scans the state.
+  void close() override { thread_.stop(); }
 
  private:
   /// The answer of another server, and how far its clock is certainly ahead.
@@ -91,8 +80,8 @@ class Examiner {
   Task<bool> refresh_state();
   LeaderInfo live_leader() const;
 
-  Parts parts_;
-  const Clock& clock_ = parts_.jobs.clock();
+  const ServerCore& core_;
+  const FactSources sources_;
   NodeSampler sampler_;
   // These two are costly in a large cluster, so they are reused until a boot time.
   StateFacts state_;
@@ -100,7 +89,7 @@ class Examiner {
   std::optional<api::SecurityReport> security_;
   Nanos security_valid_until_{};
   bool is_scanning_ = false;
-  Condition scanned_{parts_.jobs.loop()};
+  Condition scanned_{core_.main};
   Monitor monitor_;
   StepThread thread_{"problems", nullptr};
 };

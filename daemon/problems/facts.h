@@ -52,7 +52,8 @@ struct Facts {
   StateFacts state = {};
   std::optional<api::SecurityReport> security = {};
   bool has_access_control = false;
-  bool accepts_any_node = false;  ///< Other hosts can reach the node ports, and need no secret.
+  bool denies_by_default = false;  ///< Access control is on, and its default policy is deny.
+  bool accepts_any_node = false;   ///< Other hosts can reach the node ports, and need no secret.
   api::FederationReport federation = {};
   api::AgentlessReport agentless = {};
   std::uint64_t held_leases = 0;  ///< Silent agents that the mass-failure guard keeps alive.

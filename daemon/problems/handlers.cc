@@ -1,22 +1,21 @@
+#include <functional>
 #include <string>
 #include <utility>
 
 #include "api/codec/writer.h"
 #include "api/rest/respond.h"
-#include "daemon/http/handlers.h"
-#include "daemon/problems/monitor.h"
+#include "daemon/http/routes.h"
+#include "daemon/problems/examiner.h"
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/path.h"
 
-namespace conclave::daemon {
+namespace conclave::daemon::problems {
+namespace {
 
 /// Any server answers, also without a leader.
-Task<api::Response> servers::list_problems(ServerContext* context, Requester requester,
-                                           api::Request, std::string) {
-  if (context->problems == nullptr) {
-    co_return api::error_response(Error{ErrorCode::not_found, "no problems are examined"});
-  }
-  auto report = co_await context->problems->report();
+Task<api::Response> list_problems(Monitor* monitor, ServerContext* context, Requester requester,
+                                  api::Request, std::string) {
+  auto report = co_await monitor->report();
   if (!report) co_return api::error_response(report.error());
   api::SharedGrant grant = api::unlimited_grant();
   if (context->settings->acl.enabled) {
@@ -32,7 +31,14 @@ Task<api::Response> servers::list_problems(ServerContext* context, Requester req
       if (!resolved) co_return api::error_response(resolved.error());
     }
   }
-  co_return api::json_response(api::to_json(problems::visible_to(grant.get(), std::move(*report))));
+  co_return api::json_response(api::to_json(visible_to(grant.get(), std::move(*report))));
 }
 
-}  // namespace conclave::daemon
+}  // namespace
+
+void Examiner::add_routes(api::Router& router, ServerContext& front) {
+  add_endpoint(router, front, {api::Method::get, "/v1/operator/problems"},
+               std::bind_front(list_problems, &monitor_));
+}
+
+}  // namespace conclave::daemon::problems

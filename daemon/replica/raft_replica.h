@@ -87,8 +87,7 @@ class RaftReplica final : public Replica, public raft::StateMachinePort {
   void stop();
   /// Who carries out restore commands; without one, such an entry ends this server. Before start().
   void set_restorer(Restorer& restorer);
-  /// `observer` outlives stop(). Before start().
-  void set_observer(ApplyObserver& observer) { applier_.set_observer(observer); }
+  void set_observer(ApplyObserver& observer) override { applier_.set_observer(observer); }
   /// Another state is in the place of the one that was (a snapshot of a later index was installed):
   /// everybody who waits for a change looks again. Main.
   void state_replaced() { applier_.state_replaced(); }
@@ -103,8 +102,7 @@ class RaftReplica final : public Replica, public raft::StateMachinePort {
   }
   /// See Applier::before_changes(). Before start().
   void before_changes(Applier::Announce announce) { applier_.before_changes(std::move(announce)); }
-  /// See Applier::on_verification(). Before start().
-  void on_verification(std::function<void()> listener) {
+  void on_verification(std::function<void()> listener) override {
     applier_.on_verification(std::move(listener));
   }
 

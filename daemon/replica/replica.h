@@ -22,6 +22,8 @@
 
 namespace conclave::daemon {
 
+class ApplyObserver;
+
 using api::Consistency;
 
 /// What the X-Consul-KnownLeader and X-Consul-LastContact headers say.
@@ -99,6 +101,11 @@ class Replica {
   /// Adds a listener called on main when this server became leader and has applied its no-op
   /// (true), or ceased to lead (false).
   virtual void on_leadership(std::function<void(bool leading)> listener) = 0;
+  // A replica that follows no log ignores these two. Call them before start().
+  /// See Applier::on_verification().
+  virtual void on_verification(std::function<void()> /*listener*/) {}
+  /// `observer` outlives stop().
+  virtual void set_observer(ApplyObserver& /*observer*/) {}
 };
 
 /// The facts that hold for all keyspaces. Any thread.

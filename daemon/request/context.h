@@ -1,6 +1,6 @@
 #pragma once
 
-/// The protocol-independent context of a server's reads and writes. cli/agent/process builds one
+/// The protocol-independent context of a server's reads and writes. daemon/server builds one
 /// per loop, and protocol handlers extend it (daemon/http/context.h). The state is accessible only
 /// through read.h and write.h.
 
@@ -8,7 +8,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <typeindex>
 
 #include "api/admission/admission.h"
 #include "api/query/options.h"
@@ -35,7 +34,11 @@ class Scheduler;  ///< base/run/sharing/scheduler.h
 
 namespace conclave::daemon {
 
+class AuthServers;
+class ChangeFeed;
 class KeyQuotas;
+class WaitQueues;
+class WorkerOrder;
 
 Scheduler& scheduler_of(Loop& loop);
 
@@ -85,17 +88,12 @@ struct AccessContext {
   Counter& watch_gaps =
       metrics.counter("conclave.stream.gaps",
                       "Gaps in change streams: changes compacted before a watcher received them.");
-  /// Storage for service(). Declared last, so that the services are destroyed first.
-  std::map<std::type_index, std::shared_ptr<void>> services = {};
-
-  /// Returns this loop's singleton of type T, such as the change feed or the wait queues. All
-  /// protocol handlers share it. The first call constructs it from the arguments.
-  template <class T, class... Arguments>
-  std::shared_ptr<T> service(Arguments&&... arguments) {
-    std::shared_ptr<void>& slot = services[typeid(T)];
-    if (slot == nullptr) slot = std::make_shared<T>(std::forward<Arguments>(arguments)...);
-    return std::static_pointer_cast<T>(slot);
-  }
+  // All protocol handlers of the loop share these. Each is constructed when it is first needed.
+  // They are declared last, so that they are destroyed first.
+  std::shared_ptr<WorkerOrder> worker_order = nullptr;  ///< All loops of a server share one.
+  std::shared_ptr<WaitQueues> wait_queues = nullptr;
+  std::shared_ptr<ChangeFeed> change_feed = nullptr;
+  std::shared_ptr<AuthServers> auth_servers = nullptr;
 };
 
 }  // namespace conclave::daemon

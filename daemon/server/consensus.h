@@ -10,6 +10,7 @@
 #include "base/net/tls/node_tls.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
+#include "daemon/members/raft_control.h"
 #include "daemon/store/store.h"
 #include "raft/core/ports.h"
 #include "raft/core/snapshot.h"
@@ -17,7 +18,7 @@
 #include "raft/net/peer_links.h"
 #include "raft/wal/wal.h"
 
-namespace conclave::cli {
+namespace conclave::daemon {
 
 /// The servers in the last configuration in the log, committed or not.
 raft::Configuration recorded_servers(const raft::RecoveredLog& log);
@@ -28,7 +29,7 @@ class Consensus {
     raft::NodeId self;
     std::string address;  ///< "ip:port" at which others reach this server.
     raft::Options options;
-    daemon::AppliedPosition applied;
+    AppliedPosition applied;
     std::optional<raft::PartialSnapshot> partial_snapshot;
     NodeTls tls;
   };
@@ -49,4 +50,29 @@ class Consensus {
   raft::Host host_;
 };
 
-}  // namespace conclave::cli
+/// Gives membership access to the Raft host, which exists only once this server belongs to a
+/// cluster. Main thread.
+class HostControl final : public RaftControl {
+ public:
+  /// `host` must outlive this object, or be detached with nullptr.
+  void attach(raft::Host* host) { host_ = host; }
+
+  raft::Configuration configuration() const override;
+  raft::Index configuration_index() const override;
+  raft::Index commit_index() const override;
+  raft::Index last_index() const override;
+  raft::Term term() const override;
+  std::optional<raft::Term> term_at(raft::Index index) const override;
+  bool is_leader() const override;
+  bool is_transferring() const override;
+  std::vector<raft::PeerStanding> peers() const override;
+  Nanos tick_length() const override;
+  Nanos heartbeat() const override;
+  Result<void> change_membership(std::span<const raft::MembershipChange> changes) override;
+  Result<void> transfer_leadership(raft::NodeId target) override;
+
+ private:
+  raft::Host* host_ = nullptr;
+};
+
+}  // namespace conclave::daemon

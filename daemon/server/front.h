@@ -1,9 +1,10 @@
 #pragma once
 
-/// A front: one loop that serves HTTP, gRPC, etcd's API and agents, with its own reader, watch hub
-/// and routers. Built and destroyed while its loop does not run; everything else on its loop.
+/// The fronts of a server. A front is one loop that serves HTTP, gRPC, etcd's API, ZooKeeper's
+/// protocol and agents, with its own reader, watch hub and routers. It is constructed and destroyed
+/// while its loop does not run, and does everything else on its loop.
 
-#include <atomic>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,77 +18,59 @@
 #include "api/rest/router.h"
 #include "api/rpc/lasting_calls.h"
 #include "api/rpc/rpc_server.h"
-#include "base/run/clock.h"
 #include "base/run/loop.h"
-#include "base/run/metrics.h"
-#include "cli/agent/process/listeners.h"
-#include "daemon/server/in_process_upstream.h"
 #include "daemon/etcd/server/port.h"
 #include "daemon/etcd/server/probe_port.h"
 #include "daemon/etcd/service/keyspace.h"
 #include "daemon/http/context.h"
 #include "daemon/http/forwarding.h"
-#include "daemon/replica/snapshot_service.h"
-#include "daemon/request/large_reads.h"
 #include "daemon/request/watch/change_relay.h"
 #include "daemon/request/watch/hub.h"
-#include "daemon/security/keyring_operations.h"
+#include "daemon/server/in_process_upstream.h"
+#include "daemon/server/sockets.h"
 #include "daemon/store/store.h"
+#include "daemon/zookeeper/server/port_group.h"
 
-namespace conclave::cli {
+namespace conclave::daemon {
 
-/// What all fronts share; each outlives them.
-struct FrontShared {
-  Loop& main;
-  daemon::GenerationStore& store;
-  daemon::ChangeRelay& changes;
-  daemon::LargeReads& large_reads;
-  daemon::Replica& replica;
-  daemon::SessionRenewals& renewals;
-  daemon::ClusterOperations& cluster;
-  api::LastingRpc& rpc;  ///< Main's.
-  const Clock& clock;
-  Metrics& metrics;
-  daemon::SnapshotService& snapshots;
-  daemon::KeyringOperations* keyring;  ///< nullptr: there is none.
-  daemon::SecurityOperations& security;
-  std::shared_ptr<const daemon::ServerSettings> settings;
-  api::RouterOptions router_options;
+class Server;
+
+/// The options of the fronts that a reload of the configuration replaces.
+struct ReloadableFrontOptions {
+  std::shared_ptr<const ServerSettings> settings;
+  api::RouterOptions routes;
   api::HttpLimits limits;
-  bool etcd_requires_tls;
-  bool has_grpc_port;
   dns::DnsOptions dns;
-  Nanos leader_hold;  ///< A request for the leader waits so long for one.
+};
+
+struct FrontOptions {
+  // These two belong to the server's own agent, and outlive the fronts.
   const agent::OwnTokens& tokens;
   agent::EventCutoff& event_cutoff;
-  std::shared_ptr<Seal> seal;
-  daemon::Federation& federation;
-  daemon::etcd::Shared etcd;
-  daemon::zookeeper::WatchReports& zookeeper_watches;
-  daemon::Backups& backups;
-  daemon::Verifier& verifier;
-  daemon::Trends& trends;
-  daemon::FileShrinker& shrinker;
-  daemon::HistoryGuard& history;
+  std::int64_t threads = 0;  ///< 0 = the main loop is the only front.
+  bool etcd_requires_tls = false;
+  bool has_grpc_port = false;
   std::vector<std::string> host_names;
-  api::RpcServer& rpc_server;                  ///< Main's.
-  std::atomic<std::size_t>& forwarded_writes;  ///< See daemon::forwarded_handler().
+  /// The etcd and ZooKeeper ports use this TLS on sockets that have none of their own.
+  std::shared_ptr<const ListenerTls> issued_tls;
+  zookeeper::PortSetting zookeeper;  ///< The fronts set its `ensemble` and `optional_tls`.
+  ReloadableFrontOptions reloadable;
 };
 
 class Front {
  public:
   /// `main` = run on that loop; nullptr = a loop and thread of its own, begun by start().
-  Front(Loop* main, std::string name, const FrontShared& shared);
+  Front(Loop* main, std::string name, Server& server, const FrontOptions& options);
   ~Front();
 
   Loop& loop() { return loop_; }
   /// Routes may be added before start().
   api::Router& router() { return router_; }
-  daemon::ServerContext& context() { return context_; }
+  ServerContext& context() { return context_; }
   /// Answers this server's own agent, and other nodes.
   InProcessUpstream& upstream() { return upstream_; }
   /// Returns a handler of forwarded requests for an RpcServer on `loop`.
-  api::LastingHandler forwarded_handler(Loop& loop, const FrontShared& shared);
+  api::LastingHandler forwarded_handler(Loop& loop, Server& server);
 
   /// This front accepts the connections of both, and shares what a client expects to be the same on
   /// all its connections to a server. Call it before start().
@@ -97,9 +80,7 @@ class Front {
   /// Accepts connections on these descriptors, which it owns from now on. Any loop.
   void serve(std::vector<HttpSocket> sockets);
   /// Takes what of a new configuration concerns HTTP. Any loop.
-  void reconfigure(const std::shared_ptr<const daemon::ServerSettings>& settings,
-                   const api::RouterOptions& options, const api::HttpLimits& limits,
-                   const dns::DnsOptions& dns);
+  void reconfigure(const ReloadableFrontOptions& options);
   /// Stops serving; returns when connections are closed or `grace` is over. Any loop.
   Task<void> stop(Nanos grace);
   /// Ends the own thread, if there is one. Main, while nobody waits for this front.
@@ -110,12 +91,12 @@ class Front {
 
   std::optional<Loop> own_loop_;
   Loop& loop_;
-  std::unique_ptr<daemon::Reader> reader_;
-  daemon::WatchHub hub_;
-  daemon::LeaderForwarder forwarder_;
-  daemon::ServerContext context_;
-  daemon::etcd::Keyspace keyspace_;
-  daemon::ChangeRelay::Receiver changes_;
+  std::unique_ptr<Reader> reader_;
+  WatchHub hub_;
+  LeaderForwarder forwarder_;
+  ServerContext context_;
+  etcd::Keyspace keyspace_;
+  ChangeRelay::Receiver changes_;
   api::Router router_;
   api::Router upstream_router_{api::RouterOptions{}};
   InProcessUpstream upstream_{loop_, upstream_router_};
@@ -124,12 +105,44 @@ class Front {
   api::HttpServer server_;
   std::optional<xds::Port> grpc_port_;
   // Only with an etcd port.
-  std::optional<daemon::etcd::Port> etcd_port_;
+  std::optional<etcd::Port> etcd_port_;
   std::optional<api::HttpServer> etcd_server_;
-  std::optional<daemon::etcd::ProbePort> probe_port_;
+  std::optional<etcd::ProbePort> probe_port_;
   std::optional<api::HttpServer> probe_server_;
   std::optional<api::RpcServer> agents_;  ///< Only on a thread of its own.
   std::thread thread_;
 };
 
-}  // namespace conclave::cli
+/// All fronts of a server. Main thread, except where noted.
+class Fronts {
+ public:
+  /// Construct them before `server` starts. It outlives them.
+  Fronts(Server& server, FrontOptions options);
+
+  auto begin() const { return fronts_.begin(); }
+  auto end() const { return fronts_.end(); }
+  /// Answers this server's own agent, on the first front.
+  InProcessUpstream& upstream() { return fronts_.front()->upstream(); }
+
+  void start();
+  /// Accepts connections on these descriptors, which the fronts own from now on.
+  void serve(std::vector<HttpSocket> sockets);
+  // Any loop may call these two.
+  void reconfigure(const ReloadableFrontOptions& options);
+  /// Sets the zone of this server's own agent.
+  void set_zone(std::string zone);
+  /// Stops serving, and returns when all connections are closed or `grace` is over.
+  Task<void> stop(Nanos grace);
+  /// Ends the threads. No task may wait for a front any more.
+  void join();
+
+ private:
+  void open_zookeeper_port(zookeeper::PortSetting setting);
+
+  Server& server_;
+  const std::shared_ptr<const ListenerTls> issued_tls_;
+  std::vector<std::unique_ptr<Front>> fronts_;
+  std::optional<zookeeper::PortGroup> zookeeper_port_;
+};
+
+}  // namespace conclave::daemon

@@ -12,7 +12,7 @@
 #include "base/run/condition.h"
 #include "base/run/run_on.h"
 
-namespace conclave::cli {
+namespace conclave::daemon {
 namespace {
 
 constexpr std::size_t sink_piece_bytes = std::size_t{64} << 10;
@@ -83,4 +83,4 @@ Task<api::Response> InProcessUpstream::answer(api::Request request, std::shared_
   co_return response;
 }
 
-}  // namespace conclave::cli
+}  // namespace conclave::daemon

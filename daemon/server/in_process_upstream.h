@@ -7,7 +7,7 @@
 #include "api/rpc/upstream.h"
 #include "base/run/loop.h"
 
-namespace conclave::cli {
+namespace conclave::daemon {
 
 /// Answers requests of the server's own agent, and those that other nodes forward, within the
 /// process: on a front's loop, but with a router of its own, because what is configured for clients
@@ -29,4 +29,4 @@ class InProcessUpstream final : public api::Upstream {
   api::Router& router_;
 };
 
-}  // namespace conclave::cli
+}  // namespace conclave::daemon

@@ -5,23 +5,32 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
+#include <boost/asio/signal_set.hpp>
 #include <cerrno>
 #include <chrono>
+#include <csignal>
 #include <set>
 #include <sstream>
 #include <utility>
 
+#include "api/rpc/rpc_client.h"
+#include "base/core/host_port.h"
 #include "base/core/text.h"
 #include "base/run/clock.h"
 #include "base/run/file.h"
 #include "base/run/log.h"
+#include "base/run/loop.h"
+#include "base/run/metrics.h"
+#include "base/run/sleep.h"
+#include "daemon/members/records.h"
+#include "daemon/replica/leader_calls.h"
 #include "daemon/store/damage.h"
 #include "daemon/store/damage_advice.h"
 #include "daemon/store/set_aside.h"
 #include "raft/core/configuration.h"
 #include "raft/wal/membership_scan.h"
 
-namespace conclave::cli {
+namespace conclave::daemon {
 namespace {
 
 constexpr std::size_t note_bytes_max = 64 << 10;
@@ -73,6 +82,72 @@ LastKnown ask_log(const std::string& data_dir, const Introducer& introducer) {
   return known;
 }
 
+constexpr Nanos answer_max = std::chrono::seconds(5);
+constexpr Nanos retry_interval = std::chrono::seconds(1);
+constexpr Nanos listing_interval = std::chrono::seconds(15);
+
+class Probe {
+ public:
+  Probe(const api::RpcIdentity& self, NodeTls tls)
+      : own_id_(self.node_id),
+        signals_(loop_.context(), SIGINT, SIGTERM),
+        rpc_(loop_, {}, [self] { return self; }, {}, std::move(tls), metrics_) {}
+
+  bool run(const std::vector<std::string>& addresses) {
+    signals_.async_wait([this](const boost::system::error_code&, int) { loop_.stop(); });
+    for (const std::string& address : addresses) add(address);
+    loop_.run();
+    return has_leader_;
+  }
+
+ private:
+  void add(const std::string& address) {
+    if (probed_.insert(address).second) loop_.spawn("cluster probe", probe(address));
+  }
+
+  /// Only a leader answers the probe, and it may be a server that this one has not heard of.
+  Task<void> add_servers_known_at(std::string address) {
+    auto list = co_await api::ask(rpc_, std::move(address), list_members_rpc, {}, answer_max);
+    if (!list) co_return;
+    for (api::Member& member : list->members) {
+      const bool is_alive = member.status == std::to_underlying(api::MemberStatus::alive);
+      const auto port = parse_u64(member.tags["port"]);
+      if (is_alive && port && member.tags["role"] == "consul" && member.id != own_id_)
+        add(join_host_port(member.address, static_cast<std::int64_t>(*port)));
+    }
+  }
+
+  Task<void> probe(std::string address) {
+    const ReadIndexCall request{.consistent = true};
+    std::string last_error;
+    Nanos next_listing{};
+    while (true) {
+      const auto answer =
+          co_await api::ask_undecoded(rpc_, address, read_index_rpc, request, answer_max);
+      if (answer) break;
+      if (std::exchange(last_error, answer.error().message) != answer.error().message) {
+        log_warn("server", "{}: {}", address, last_error);
+      }
+      const Nanos now = system_clock().boot_now();
+      if (answer.error().code == ErrorCode::no_leader && now >= next_listing) {
+        next_listing = now + listing_interval;
+        co_await add_servers_known_at(address);
+      }
+      co_await sleep_for(loop_, retry_interval);
+    }
+    has_leader_ = true;
+    loop_.stop();
+  }
+
+  const std::string own_id_;
+  std::set<std::string> probed_;
+  Loop loop_{"probe"};
+  Metrics metrics_;
+  boost::asio::signal_set signals_;
+  api::RpcClient rpc_;
+  bool has_leader_ = false;
+};
+
 }  // namespace
 
 Result<std::optional<std::vector<std::string>>> rejoin_addresses(const std::string& data_dir) {
@@ -103,7 +178,7 @@ Result<void> begin_anew(const std::string& data_dir, Introducer introducer, cons
   CONCLAVE_TRY(
       write_file_atomically(note_path(data_dir), fmt::format("{}\n", fmt::join(others, "\n"))));
   const auto now = std::chrono::duration_cast<std::chrono::seconds>(system_clock().wall_now());
-  CONCLAVE_TRY(daemon::set_aside(data_dir, "damaged", now.count()));
+  CONCLAVE_TRY(set_aside(data_dir, "damaged", now.count()));
   return {};
 }
 
@@ -117,7 +192,7 @@ Quarantine quarantine_by(std::string data_dir, std::function<void(const std::str
 bool is_quarantined(const std::string& data_dir) { return path_exists(quarantine_path(data_dir)); }
 
 void quarantine_on_damage(std::string data_dir) {
-  daemon::set_damage_handler([data_dir = std::move(data_dir)](const std::string& sentence) {
+  set_damage_handler([data_dir = std::move(data_dir)](const std::string& sentence) {
     if (!write_quarantine(data_dir, sentence)) return;
     log_error("store", "{}", sentence);
     restart_process();
@@ -154,7 +229,7 @@ Result<void> end_quarantine(const std::string& data_dir,
   CONCLAVE_TRY(remove_file(path));
   return fail(ErrorCode::corrupt,
               fmt::format("{}. The cluster has no majority without this server, so {}", reason,
-                          daemon::salvage_advice));
+                          salvage_advice));
 }
 
 Result<void> end_rejoin(const std::string& data_dir) {
@@ -162,4 +237,10 @@ Result<void> end_rejoin(const std::string& data_dir) {
   return remove_file(note_path(data_dir));
 }
 
-}  // namespace conclave::cli
+Result<void> wait_for_cluster(const api::RpcIdentity& self,
+                              const std::vector<std::string>& addresses, NodeTls tls) {
+  if (Probe(self, std::move(tls)).run(addresses)) return {};
+  return fail(ErrorCode::failed, "stopped before the cluster had a leader");
+}
+
+}  // namespace conclave::daemon

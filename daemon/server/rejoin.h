@@ -29,7 +29,7 @@
 #include "base/core/result.h"
 #include "base/net/tls/node_tls.h"
 
-namespace conclave::cli {
+namespace conclave::daemon {
 
 /// The addresses in the file, or nullopt if there is none.
 Result<std::optional<std::vector<std::string>>> rejoin_addresses(const std::string& data_dir);
@@ -74,4 +74,4 @@ Result<void> end_rejoin(const std::string& data_dir);
 Result<void> wait_for_cluster(const api::RpcIdentity& self,
                               const std::vector<std::string>& addresses, NodeTls tls);
 
-}  // namespace conclave::cli
+}  // namespace conclave::daemon

@@ -5,22 +5,19 @@
 #include <algorithm>
 
 #include "base/core/epoch.h"
-#include "base/core/host_port.h"
 #include "base/core/utc.h"
-#include "base/net/tls/certificates.h"
 #include "base/run/blocking/detached_call.h"
-#include "daemon/server/server.h"
-#include "cli/offline/node_security.h"
 #include "daemon/backup/guarded_store.h"
 #include "daemon/backup/plan.h"
 #include "daemon/backup/repository.h"
 #include "daemon/members/history/lookout.h"
+#include "daemon/server/server.h"
 #include "daemon/tables/single_rows.h"
 
-namespace conclave::cli {
+namespace conclave::daemon {
 namespace {
 
-using Sightings = std::vector<daemon::Sighting>;
+using Sightings = std::vector<Sighting>;
 
 /// A destination that takes longer, or cannot be read, is silent.
 constexpr Nanos backup_search_max = std::chrono::seconds(5);
@@ -32,16 +29,16 @@ struct BackupSearch {
   std::string datacenter;
   std::string cluster_id;  ///< "" before a bootstrap.
   std::uint64_t epoch = 0;
-  daemon::backup::Position seen;  ///< By the command that made this history.
+  backup::Position seen;  ///< By the command that made this history.
   Nanos now{};
 };
 
 /// Several datacenters may share a destination, and it keeps the backups of lost clusters.
-bool is_in_use(const BackupSearch& search, daemon::backup::Repository& repository, Nanos until) {
+bool is_in_use(const BackupSearch& search, backup::Repository& repository, Nanos until) {
   const Nanos interval =
       api::backup_timing(search.schedule).value_or(api::BackupTiming{}).ship_interval;
   if (std::chrono::abs(search.now - until) >
-      daemon::backup::idle_shipment_interval(interval) + shipment_allowance)
+      backup::idle_shipment_interval(interval) + shipment_allowance)
     return false;
   const auto inventory = repository.inventory();
   if (!inventory || inventory->snapshots.empty()) return false;
@@ -49,8 +46,8 @@ bool is_in_use(const BackupSearch& search, daemon::backup::Repository& repositor
   return manifest && manifest->datacenter == search.datacenter;
 }
 
-bool has_gone_on(const BackupSearch& search, daemon::backup::Position end) {
-  if (search.seen != daemon::backup::Position{}) return end > search.seen;
+bool has_gone_on(const BackupSearch& search, backup::Position end) {
+  if (search.seen != backup::Position{}) return end > search.seen;
   return recoveries_in(end.epoch) >= recoveries_in(search.epoch);
 }
 
@@ -60,17 +57,17 @@ Result<Sightings> search_backups(const BackupSearch& search) {
   if (!schedule.access_key_id.empty())
     access.credentials = {schedule.access_key_id, schedule.secret_access_key, {}};
   CONCLAVE_TRY_ASSIGN(const std::shared_ptr<api::ObjectStore> store,
-                      daemon::backup::open_guarded_store(std::move(access)));
+                      backup::open_guarded_store(std::move(access)));
   CONCLAVE_TRY_ASSIGN(const std::vector<std::string> folders, store->folders(""));
   const bool is_successor = !search.cluster_id.empty();
   for (const std::string& id : folders) {
     if (is_successor ? id != search.cluster_id : !is_uuid(id)) continue;
-    daemon::backup::Repository repository(store, id, {});
+    backup::Repository repository(store, id, {});
     const auto end = repository.latest().value_or(std::nullopt);
     if (!end) continue;
     if (is_successor ? has_gone_on(search, end->position)
                      : is_in_use(search, repository, end->until)) {
-      return Sightings{daemon::Sighting::in_backups(
+      return Sightings{Sighting::in_backups(
           schedule.destination,
           fmt::format("were written by cluster {} at {}{}", id, format_utc(end->until),
                       is_successor ? ", and this server's state lacks those changes" : ""))};
@@ -81,33 +78,28 @@ Result<Sightings> search_backups(const BackupSearch& search) {
 
 }  // namespace
 
-Task<Sightings> ServerPart::look_at(std::vector<std::string> addresses) {
-  daemon::Asker asker{.datacenter = config_.datacenter,
-                      .node_id = identity_.node_id,
-                      .name = config_.node_name,
-                      .tls = node_tls()};
+Task<Sightings> Server::look_at(std::vector<std::string> addresses) {
+  Asker asker{.datacenter = options_.datacenter,
+              .node_id = options_.node_id,
+              .name = options_.node_name,
+              .tls = node_tls()};
   // Servers that have joined a successor learn of the original only from its inquiry.
-  if (!cluster_id().empty())
-    asker.address = join_host_port(identity_.address, config_.ports.server);
+  if (!core_.cluster_id().empty()) asker.address = options_.rpc_address;
   // Until a rebuilt server leads, its certificate has the name of its host.
-  const auto credentials = load_node_credentials(identity_.data_dir).value_or(NodeCredentials{});
-  if (!credentials.certificate.empty()) {
-    const auto node = read_certificate(credentials.certificate).value_or(CertificateFacts{}).node;
-    if (node) asker.name = node->name;
-  }
+  asker.name = options_.certified_name().value_or(asker.name);
   return daemon::look_at(&main_, std::move(addresses), std::move(asker));
 }
 
-Task<Sightings> ServerPart::look_in_backups(daemon::HistoryNote note) {
-  BackupSearch search{.schedule = config_.backup,
-                      .datacenter = config_.datacenter,
-                      .cluster_id = cluster_id(),
+Task<Sightings> Server::look_in_backups(HistoryNote note) {
+  BackupSearch search{.schedule = first_backup_schedule_,
+                      .datacenter = options_.datacenter,
+                      .cluster_id = core_.cluster_id(),
                       .epoch = log_identity_.recovery_epoch,
                       .seen = {note.backup_epoch, note.backup_index},
                       .now = clock_.wall_now()};
   api::BackupSchedule& schedule = search.schedule;
   if (schedule.destination.empty() && !search.cluster_id.empty()) {
-    schedule = daemon::read_backup_state(reader_->open().rows()).schedule;
+    schedule = read_backup_state(reader_->open().rows()).schedule;
     schedule.secret_access_key = seal_->reveal_text(schedule.secret_access_key).value_or("");
   }
   if (schedule.destination.empty()) co_return Sightings();
@@ -117,4 +109,4 @@ Task<Sightings> ServerPart::look_in_backups(daemon::HistoryNote note) {
   co_return found.value_or(Sightings());
 }
 
-}  // namespace conclave::cli
+}  // namespace conclave::daemon

@@ -27,47 +27,46 @@ std::string size_text(std::uint64_t bytes) { return bytes_in_words(static_cast<d
 
 }  // namespace
 
-FileShrinker::FileShrinker(Parts parts)
-    : parts_(std::move(parts)),
-      file_bytes_(parts_.jobs.metrics().gauge("conclave.state.file_bytes",
-                                              "Size of the state's file, with its unused pages")),
-      completed_(parts_.jobs.metrics().counter("conclave.state.defrags",
-                                               "Times this server has shrunk its state's file")),
-      run_ended_(parts_.jobs.loop()),
-      coordination_(parts_.jobs.add({.name = "defrag",
-                                     .scope = JobScope::term,
-                                     .delay = coordination_period,
-                                     .period = coordination_period,
-                                     .end = [this] { end_round(); },
-                                     .run = [this](JobRun run) { return coordinate(run); }})) {
-  parts_.jobs.add({.name = "state_file", .period = file_sample_period, .run = [this] {
-                     return sample_file();
-                   }});
-  api::serve(parts_.handlers, shrink_files_rpc,
+FileShrinker::FileShrinker(const ServerCore& core, bool is_automatic)
+    : core_(core),
+      is_automatic_(is_automatic),
+      file_bytes_(core_.metrics.gauge("conclave.state.file_bytes",
+                                      "Size of the state's file, with its unused pages")),
+      completed_(core_.metrics.counter("conclave.state.defrags",
+                                       "Times this server has shrunk its state's file")),
+      run_ended_(core_.main),
+      coordination_(core_.jobs.add({.name = "defrag",
+                                    .scope = JobScope::term,
+                                    .delay = coordination_period,
+                                    .period = coordination_period,
+                                    .end = [this] { end_round(); },
+                                    .run = [this](JobRun run) { return coordinate(run); }})) {
+  core_.jobs.add({.name = "state_file", .period = file_sample_period, .run = [this] {
+                    return sample_file();
+                  }});
+  api::serve(core_.handlers, shrink_files_rpc,
              [this](const api::RpcPeer&, ShrinkCall call) { return answer(call); });
 }
 
 JobResult FileShrinker::sample_file() {
-  parts_.snapshots.remove_transferred();
-  const Store::Usage usage = parts_.store.usage();
+  core_.snapshots.remove_transferred();
+  const Store::Usage usage = core_.store.usage();
   file_bytes_.set(static_cast<double>(usage.file_bytes));
   is_due_ = is_worth_shrinking(usage, std::exchange(used_before_, usage.data_bytes)) &&
-            parts_.is_automatic && parts_.jobs.clock().boot_now() >= next_automatic_run_ &&
-            check_room_for_copy(usage, parts_.free_space_min_bytes).has_value();
+            is_automatic_ && core_.clock.boot_now() >= next_automatic_run_ &&
+            check_room_for_copy(usage, core_.free_space_min_bytes).has_value();
   return {};
 }
 
 api::StateFile FileShrinker::own_file() const {
-  const Store::Usage usage = parts_.store.usage();
+  const Store::Usage usage = core_.store.usage();
   return {.file_bytes = std::max(usage.file_bytes, usage.data_bytes),
           .used_bytes = usage.data_bytes,
           .is_running = is_running_,
           .is_due = is_due_};
 }
 
-Task<Result<void>> FileShrinker::shrink_here() {
-  return run_on(parts_.jobs.loop(), shrink_on_main());
-}
+Task<Result<void>> FileShrinker::shrink_here() { return run_on(core_.main, shrink_on_main()); }
 
 Task<Result<void>> FileShrinker::shrink_on_main() {
   if (is_running_) {
@@ -75,25 +74,23 @@ Task<Result<void>> FileShrinker::shrink_on_main() {
       co_await run_ended_.wait_for(shrink_timeout);
     co_return last_result_;
   }
-  if (parts_.jobs.is_stopped())
+  if (core_.jobs.is_stopped())
     co_return fail(ErrorCode::unavailable, "the server is shutting down");
   is_running_ = true;
   const api::StateFile before = own_file();
   log_info("store", "defragmenting the state: its file has {}, of which {} are in use",
            size_text(before.file_bytes), size_text(before.used_bytes));
-  const RewriteParts parts{parts_.jobs, parts_.store, parts_.snapshots,
-                           parts_.free_space_min_bytes};
-  last_result_ = co_await rewrite_state(parts);
+  last_result_ = co_await rewrite_state(&core_);
   if (!last_result_) {
     log_warn("store", "cannot defragment the state: {}", last_result_.error().message);
-  } else if (!parts_.jobs.is_stopped()) {
+  } else if (!core_.jobs.is_stopped()) {
     const std::uint64_t after = own_file().file_bytes;
     completed_.add();
     file_bytes_.set(static_cast<double>(after));
     log_info("store", "defragmented the state: its file has {}", size_text(after));
   }
   is_running_ = is_due_ = false;
-  next_automatic_run_ = parts_.jobs.clock().boot_now() + automatic_run_pause;
+  next_automatic_run_ = core_.clock.boot_now() + automatic_run_pause;
   ++ended_runs_;
   run_ended_.notify_all();
   co_return last_result_;
@@ -105,18 +102,18 @@ Task<Result<api::StateFile>> FileShrinker::answer(ShrinkCall call) {
 }
 
 Task<std::vector<RaftServerView>> FileShrinker::servers_in_order() {
-  RaftConfigurationView view = co_await parts_.cluster.raft_configuration();
+  RaftConfigurationView view = co_await core_.cluster.raft_configuration();
   std::ranges::sort(view.servers, {}, [this](const RaftServerView& server) {
-    return std::pair(server.id == parts_.node_id, server.name);
+    return std::pair(server.id == core_.node_id, server.name);
   });
   co_return std::move(view.servers);
 }
 
 Task<api::StateFile> FileShrinker::ask(RaftServerView server, bool shrinks) {
   const Nanos timeout = shrinks ? shrink_timeout : shrink_files_rpc.timeout;
-  auto call = server.id == parts_.node_id
+  auto call = server.id == core_.node_id
                   ? answer({shrinks})
-                  : api::ask(parts_.rpc, server.address, shrink_files_rpc, {shrinks}, timeout);
+                  : api::ask(core_.rpc, server.address, shrink_files_rpc, {shrinks}, timeout);
   Result<api::StateFile> file = co_await std::move(call);
   if (!file) {
     const bool is_old = file.error().code == ErrorCode::not_found;
@@ -128,22 +125,22 @@ Task<api::StateFile> FileShrinker::ask(RaftServerView server, bool shrinks) {
 
 Task<std::vector<api::StateFile>> FileShrinker::files_of(
     const std::vector<RaftServerView>& servers) {
-  return api::ask_all(parts_.jobs.loop(), "state files", servers,
+  return api::ask_all(core_.main, "state files", servers,
                       [this](const RaftServerView& server) { return ask(server, false); });
 }
 
 Task<Result<api::DefragReport>> FileShrinker::report(bool begins_round) {
-  return run_on(parts_.jobs.loop(), report_on_main(begins_round));
+  return run_on(core_.main, report_on_main(begins_round));
 }
 
 Task<Result<api::DefragReport>> FileShrinker::report_on_main(bool begins_round) {
-  if (!parts_.jobs.is_leading()) co_return fail_without_leader();
+  if (!core_.jobs.is_leading()) co_return fail_without_leader();
   if (begins_round && !std::exchange(is_round_wanted_, true)) {
     round_errors_.clear();
     coordination_.wake();
   }
   // The sizes are read afterwards, so a report without a running round has its results.
-  api::DefragReport report{.is_running = is_round_wanted_, .term = parts_.replica.leader().term};
+  api::DefragReport report{.is_running = is_round_wanted_, .term = core_.replica.leader().term};
   const auto servers = co_await servers_in_order();
   report.servers = co_await files_of(servers);
   for (std::size_t n = 0; n < servers.size(); ++n) {
@@ -171,7 +168,7 @@ Task<JobResult> FileShrinker::coordinate(JobRun run) {
   }
   const auto due = std::ranges::find_if(files, &api::StateFile::is_due);
   if (due == files.end()) co_return JobResult();
-  const auto health = co_await parts_.cluster.autopilot_report();
+  const auto health = co_await core_.cluster.autopilot_report();
   if (!health || !health->healthy || run.is_cancelled()) co_return JobResult();
   const api::StateFile after =
       co_await ask(servers[static_cast<std::size_t>(due - files.begin())], true);

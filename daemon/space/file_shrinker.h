@@ -14,10 +14,8 @@
 
 #include "api/model/defrag.h"
 #include "api/rpc/call.h"
-#include "api/rpc/rpc.h"
-#include "base/jobs/runner.h"
 #include "base/run/condition.h"
-#include "daemon/members/operations.h"
+#include "daemon/subsystem/subsystem.h"
 
 namespace conclave::daemon {
 
@@ -33,26 +31,12 @@ struct ShrinkCall {
 inline constexpr api::RpcCall<ShrinkCall, api::StateFile> shrink_files_rpc{
     api::RpcMethod::shrink_files, api::RpcCaller::server, std::chrono::seconds(2)};
 
-class GenerationStore;
-class Replica;
-class Snapshots;
-
-class FileShrinker {
+class FileShrinker final : public Subsystem {
  public:
-  /// All references outlive this object.
-  struct Parts {
-    JobRunner& jobs;
-    GenerationStore& store;
-    Snapshots& snapshots;
-    Replica& replica;
-    ClusterOperations& cluster;
-    api::Rpc& rpc;
-    api::RpcHandlers& handlers;
-    std::string node_id;
-    std::uint64_t free_space_min_bytes = 0;
-    bool is_automatic = true;  ///< False: this server's file shrinks only on request.
-  };
-  explicit FileShrinker(Parts parts);
+  /// Unless `is_automatic`, this server's file shrinks only on request.
+  FileShrinker(const ServerCore& core, bool is_automatic);
+
+  void add_routes(api::Router& router, ServerContext& front) override;
 
   /// Shrinks this server's file, or waits for the run that is under way.
   Task<Result<void>> shrink_here();
@@ -75,7 +59,8 @@ class FileShrinker {
   Task<JobResult> coordinate(JobRun run);
   Task<void> shrink_all(JobRun run, std::vector<RaftServerView> servers);
 
-  const Parts parts_;
+  const ServerCore& core_;
+  const bool is_automatic_;
   Gauge& file_bytes_;
   Counter& completed_;
 

@@ -1,29 +1,31 @@
-#include "daemon/http/operator/defrag.h"
+// The handlers that show and shrink the servers' state files. The leader answers both.
 
+#include <functional>
 #include <string>
 
 #include "api/codec/writer.h"
 #include "api/rest/respond.h"
+#include "daemon/http/routes.h"
 #include "daemon/space/file_shrinker.h"
 
 namespace conclave::daemon {
 namespace {
 
-Task<api::Response> defrag_response(ServerContext* context, bool begins_round) {
-  if (context->shrinker == nullptr) co_return api::text_response(501, "this server has no files");
-  const auto report = co_await context->shrinker->report(begins_round);
+/// The response does not wait for the round that the request begins.
+Task<api::Response> defrag_response(FileShrinker* shrinker, bool begins_round, ServerContext*,
+                                    Requester, api::Request, std::string) {
+  const auto report = co_await shrinker->report(begins_round);
   if (!report) co_return api::error_response(report.error());
   co_return api::json_response(api::to_json(*report));
 }
 
 }  // namespace
 
-Task<api::Response> defrag::report(ServerContext* context, Requester, api::Request, std::string) {
-  return defrag_response(context, false);
-}
-
-Task<api::Response> defrag::begin(ServerContext* context, Requester, api::Request, std::string) {
-  return defrag_response(context, true);
+void FileShrinker::add_routes(api::Router& router, ServerContext& front) {
+  add_endpoint(router, front, {api::Method::get, "/v1/operator/defrag"},
+               std::bind_front(defrag_response, this, false));
+  add_endpoint(router, front, {api::Method::put, "/v1/operator/defrag"},
+               std::bind_front(defrag_response, this, true));
 }
 
 }  // namespace conclave::daemon

@@ -33,21 +33,20 @@ struct Counting {
 
 }  // namespace
 
-KeyspaceMeter::KeyspaceMeter(JobRunner& jobs, GenerationStore& store, Snapshots& snapshots)
-    : jobs_(jobs), store_(store), snapshots_(snapshots) {
-  jobs.add({.name = "keyspace_sizes", .period = meter_period, .run = [this](JobRun run) {
-              return count_if_due(run);
-            }});
+KeyspaceMeter::KeyspaceMeter(const ServerCore& core) : core_(core) {
+  core.jobs.add({.name = "keyspace_sizes", .period = meter_period, .run = [this](JobRun run) {
+                   return count_if_due(run);
+                 }});
 }
 
 Task<JobResult> KeyspaceMeter::count_if_due(JobRun run) {
-  const Nanos began = jobs_.clock().boot_now();
-  const std::uint64_t bytes = store_.usage().data_bytes;
+  const Nanos began = core_.clock.boot_now();
+  const std::uint64_t bytes = core_.store.usage().data_bytes;
   const bool has_changed =
       std::max(bytes, state_bytes_) - std::min(bytes, state_bytes_) > state_bytes_ / 10;
   const Nanos rest = took_ * (has_changed ? changing_rest_per_work : steady_rest_per_work);
-  if (store_.applied().index == index_ || began < ended_at_ + rest) co_return JobResult();
-  index_ = store_.applied().index;
+  if (core_.store.applied().index == index_ || began < ended_at_ + rest) co_return JobResult();
+  index_ = core_.store.applied().index;
   state_bytes_ = bytes;
   took_ = {};
   std::vector<GaugeReading> sizes;
@@ -58,17 +57,16 @@ Task<JobResult> KeyspaceMeter::count_if_due(JobRun run) {
     sizes.push_back({{label}, static_cast<double>(found.bytes)});
     keys.push_back({{label}, static_cast<double>(found.keys)});
   }
-  set_gauges(jobs_.metrics(), keyspace_bytes_gauge, "Bytes of keys and values, without history",
+  set_gauges(core_.metrics, keyspace_bytes_gauge, "Bytes of keys and values, without history",
              std::move(sizes));
-  set_gauges(jobs_.metrics(), keyspace_keys_gauge, "Keys or nodes in the keyspace",
-             std::move(keys));
-  ended_at_ = jobs_.clock().boot_now();
+  set_gauges(core_.metrics, keyspace_keys_gauge, "Keys or nodes in the keyspace", std::move(keys));
+  ended_at_ = core_.clock.boot_now();
   co_return JobResult();
 }
 
 Task<Result<KeyUsage>> KeyspaceMeter::count(JobRun run, api::KeyspaceId keyspace) {
   const auto counting = std::make_shared<Counting>(KeyCount(keyspace, ""));
-  const std::function<Result<void>()> step = [counting, clock = &jobs_.clock()]() -> Result<void> {
+  const std::function<Result<void>()> step = [counting, clock = &core_.clock]() -> Result<void> {
     const Nanos began = clock->boot_now();
     const SkipDamagedRows skipping([](std::string_view) {});
     counting->has_more = counting->count.step(counting->state->snapshot.rows(), meter_step_rows);
@@ -78,8 +76,8 @@ Task<Result<KeyUsage>> KeyspaceMeter::count(JobRun run, api::KeyspaceId keyspace
   };
   while (counting->has_more) {
     if (run.is_cancelled()) co_return fail(ErrorCode::unavailable, "the server is shutting down");
-    counting->state.emplace(store_.freeze());
-    CONCLAVE_CO_TRY(co_await on_snapshot_thread(&jobs_.loop(), &snapshots_, step));
+    counting->state.emplace(core_.store.freeze());
+    CONCLAVE_CO_TRY(co_await on_snapshot_thread(&core_.main, &core_.snapshots, step));
   }
   took_ += counting->took;
   co_return counting->count.found();

@@ -6,26 +6,20 @@
 #include <cstdint>
 
 #include "api/model/key_quota.h"
-#include "base/jobs/runner.h"
 #include "daemon/quota/key_count.h"
+#include "daemon/subsystem/subsystem.h"
 
 namespace conclave::daemon {
 
-class GenerationStore;
-class Snapshots;
-
-class KeyspaceMeter {
+class KeyspaceMeter final : public Subsystem {
  public:
-  /// All references outlive this object.
-  KeyspaceMeter(JobRunner& jobs, GenerationStore& store, Snapshots& snapshots);
+  explicit KeyspaceMeter(const ServerCore& core);
 
  private:
   Task<JobResult> count_if_due(JobRun run);
   Task<Result<KeyUsage>> count(JobRun run, api::KeyspaceId keyspace);
 
-  JobRunner& jobs_;
-  GenerationStore& store_;
-  Snapshots& snapshots_;
+  const ServerCore& core_;
   // These describe the last count.
   std::uint64_t index_ = UINT64_MAX;
   std::uint64_t state_bytes_ = 0;

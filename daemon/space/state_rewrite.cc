@@ -28,24 +28,24 @@ struct Rewrite {
   bool is_whole = false;
 };
 
-Result<void> check_going_on(const RewriteParts& parts) {
-  if (parts.jobs.is_stopped()) return fail(ErrorCode::unavailable, "the server is shutting down");
-  if (parts.snapshots.has_waiting_builds())
+Result<void> check_going_on(const ServerCore* core) {
+  if (core->jobs.is_stopped()) return fail(ErrorCode::unavailable, "the server is shutting down");
+  if (core->snapshots.has_waiting_builds())
     return fail(ErrorCode::unavailable, "a snapshot is being installed");
-  if (parts.store.usage().disk_free_bytes < parts.free_space_min_bytes)
+  if (core->store.usage().disk_free_bytes < core->free_space_min_bytes)
     return fail(ErrorCode::failed, Reason::no_space, "the disk ran out of space for the copy");
-  if (CopyingStore::of(parts.store).changed_keys().keys.size() > changed_keys_max)
+  if (CopyingStore::of(core->store).changed_keys().keys.size() > changed_keys_max)
     return fail(ErrorCode::unavailable, "the copy cannot keep up with the writes");
   return {};
 }
 
-Task<Result<void>> run_blocking(const RewriteParts& parts, std::function<Result<void>()> work) {
-  return on_snapshot_thread(&parts.jobs.loop(), &parts.snapshots, std::move(work));
+Task<Result<void>> run_blocking(const ServerCore* core, std::function<Result<void>()> work) {
+  return on_snapshot_thread(&core->main, &core->snapshots, std::move(work));
 }
 
-Task<Result<void>> copy_step(const RewriteParts& parts, const std::shared_ptr<Rewrite>& rewrite) {
-  rewrite->source.emplace(CopyingStore::of(parts.store).next_source());
-  return run_blocking(parts, [rewrite, store = &parts.store]() -> Result<void> {
+Task<Result<void>> copy_step(const ServerCore* core, const std::shared_ptr<Rewrite>& rewrite) {
+  rewrite->source.emplace(CopyingStore::of(core->store).next_source());
+  return run_blocking(core, [rewrite, store = &core->store]() -> Result<void> {
     const CopySource source = *std::exchange(rewrite->source, std::nullopt);
     if (!rewrite->copy) {
       CONCLAVE_TRY_ASSIGN(auto builder, store->begin_generation());
@@ -56,20 +56,20 @@ Task<Result<void>> copy_step(const RewriteParts& parts, const std::shared_ptr<Re
   });
 }
 
-Task<Result<void>> copy_and_publish(RewriteParts parts, std::shared_ptr<Rewrite> rewrite) {
-  CopyingStore& store = CopyingStore::of(parts.store);
+Task<Result<void>> copy_and_publish(const ServerCore* core, std::shared_ptr<Rewrite> rewrite) {
+  CopyingStore& store = CopyingStore::of(core->store);
   while (!rewrite->is_whole) {
-    CONCLAVE_CO_TRY(check_going_on(parts));
-    CONCLAVE_CO_TRY(co_await copy_step(parts, rewrite));
+    CONCLAVE_CO_TRY(check_going_on(core));
+    CONCLAVE_CO_TRY(co_await copy_step(core, rewrite));
   }
   store.keep_log();
   for (;;) {
-    CONCLAVE_CO_TRY(check_going_on(parts));
+    CONCLAVE_CO_TRY(check_going_on(core));
     if (store.is_logged()) break;
-    co_await parts.jobs.sleep(log_poll_interval);
+    co_await core->jobs.sleep(log_poll_interval);
   }
   std::function<Result<void>()> publish = [rewrite] { return rewrite->copy->publish(); };
-  co_return co_await run_blocking(parts, std::move(publish));
+  co_return co_await run_blocking(core, std::move(publish));
 }
 
 bool has_few_changes(const CopyingStore& store) {
@@ -79,28 +79,28 @@ bool has_few_changes(const CopyingStore& store) {
 
 }  // namespace
 
-Task<Result<void>> rewrite_state(RewriteParts parts) {
-  CONCLAVE_CO_TRY(check_room_for_copy(parts.store.usage(), parts.free_space_min_bytes));
-  if (!parts.snapshots.pause_builds())
+Task<Result<void>> rewrite_state(const ServerCore* core) {
+  CONCLAVE_CO_TRY(check_room_for_copy(core->store.usage(), core->free_space_min_bytes));
+  if (!core->snapshots.pause_builds())
     co_return fail(ErrorCode::unavailable, "a snapshot is being installed");
-  CopyingStore& store = CopyingStore::of(parts.store);
+  CopyingStore& store = CopyingStore::of(core->store);
   const auto rewrite = std::make_shared<Rewrite>();
-  Result<void> done = co_await copy_and_publish(parts, rewrite);
+  Result<void> done = co_await copy_and_publish(core, rewrite);
   if (!done) {
     store.abandon_copy();
     // A build uses the same directory. It follows on the same thread, so it finds that removed.
-    parts.snapshots.on_worker([rewrite] { rewrite->copy.reset(); });
-    parts.snapshots.resume_builds();
+    core->snapshots.on_worker([rewrite] { rewrite->copy.reset(); });
+    core->snapshots.resume_builds();
     co_return done;
   }
   for (int steps = 0; steps < catch_up_steps_max; ++steps) {
-    if (parts.jobs.is_stopped() || has_few_changes(store)) break;
-    CONCLAVE_CO_TRY(co_await copy_step(parts, rewrite));  // An error ends the process instead.
+    if (core->jobs.is_stopped() || has_few_changes(store)) break;
+    CONCLAVE_CO_TRY(co_await copy_step(core, rewrite));  // An error ends the process instead.
   }
   // The store may be closed by now. The next start opens the copy, and replays the log.
-  if (parts.jobs.is_stopped()) co_return done;
+  if (core->jobs.is_stopped()) co_return done;
   store.switch_to(*rewrite->copy);
-  parts.snapshots.resume_builds();
+  core->snapshots.resume_builds();
   co_return done;
 }
 

@@ -43,9 +43,18 @@ class Watcher::LargeSnapshot final : public Subscriber {
   Watcher& watcher_;
 };
 
+namespace {
+
+std::shared_ptr<ChangeFeed> change_feed_of(AccessContext& context) {
+  if (context.change_feed == nullptr) context.change_feed = std::make_shared<ChangeFeed>(context);
+  return context.change_feed;
+}
+
+}  // namespace
+
 Watcher::Watcher(AccessContext& context, Requester requester, WatchOptions options)
     : context_(context),
-      feed_(context.service<ChangeFeed>(context)),
+      feed_(change_feed_of(context)),
       requester_(std::move(requester)),
       options_(std::make_shared<const WatchOptions>(std::move(options))),
       needs_snapshot_(options_->write_snapshot != nullptr && !options_->after) {

@@ -28,48 +28,41 @@ Nanos rest_of_interval(const Clock& clock) {
 
 }  // namespace
 
-Trends::Trends(JobRunner& jobs, Replica& replica, api::Rpc& rpc, api::RpcHandlers& handlers,
-               std::string node_name)
-    : jobs_(jobs),
-      clock_(jobs.clock()),
-      replica_(replica),
-      rpc_(rpc),
-      node_name_(std::move(node_name)),
-      sampler_(jobs.metrics()) {
-  jobs.add({.name = "trends", .delay = rest_of_interval(clock_), .run = [this](JobRun) {
-              return sample_and_exchange();
-            }});
+Trends::Trends(const ServerCore& core) : core_(core), sampler_(core.metrics) {
+  core.jobs.add({.name = "trends", .delay = rest_of_interval(core_.clock), .run = [this](JobRun) {
+                   return sample_and_exchange();
+                 }});
   api::serve(
-      handlers, recent_metrics_rpc,
+      core.handlers, recent_metrics_rpc,
       [this](const api::RpcPeer&, const SampleExchange& request) { return answer(request); });
 }
 
 std::uint64_t Trends::unix_now() const {
   return static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::seconds>(clock_.wall_now()).count());
+      std::chrono::duration_cast<std::chrono::seconds>(core_.clock.wall_now()).count());
 }
 
 Task<JobResult> Trends::sample_and_exchange() {
   take_sample();
-  if (co_await jobs_.sleep(std::chrono::seconds(settling_s))) co_await exchange_with_leader();
-  co_return rest_of_interval(clock_);
+  if (co_await core_.jobs.sleep(std::chrono::seconds(settling_s))) co_await exchange_with_leader();
+  co_return rest_of_interval(core_.clock);
 }
 
 void Trends::take_sample() {
-  LeaderInfo leader = replica_.leader();
+  LeaderInfo leader = core_.replica.leader();
   // A learner never campaigns, so it remembers a leader that is long gone.
   ReadPermit contact;
-  replica_.read_permit_now(Consistency::stale, contact);
+  core_.replica.read_permit_now(Consistency::stale, contact);
   if (contact.last_contact_ms > leader_silence_ms_max) leader.leader_id.clear();
-  auto sample = sampler_.take(clock_.boot_now(), leader);
+  auto sample = sampler_.take(core_.clock.boot_now(), leader);
   if (!sample) return;
   const std::uint64_t now = unix_now();
   sample->time = nearest_interval_end(now);
-  samples_.add({{.node = node_name_, .samples = {*sample}}}, now);
+  samples_.add({{.node = core_.node_name, .samples = {*sample}}}, now);
 }
 
 Task<void> Trends::exchange_with_leader() {
-  const LeaderInfo leader = replica_.leader();
+  const LeaderInfo leader = core_.replica.leader();
   if (leader.is_leader || leader.leader_address.empty() || leader.term == unsupported_term_) {
     co_return;
   }
@@ -84,7 +77,7 @@ SampleExchange Trends::answer(const SampleExchange& request) {
 }
 
 Task<Result<void>> Trends::exchange(std::string address) {
-  const std::uint64_t term = replica_.leader().term;
+  const std::uint64_t term = core_.replica.leader().term;
   if (std::exchange(exchanged_term_, term) != term) exchanged_at_.clear();
   const std::uint64_t began = unix_now();
   std::erase_if(exchanged_at_, [began](const auto& entry) {
@@ -96,14 +89,14 @@ Task<Result<void>> Trends::exchange(std::string address) {
   }
   request.servers = samples_.after(request.after);
   CONCLAVE_CO_TRY_ASSIGN(const auto reply,
-                         co_await api::ask(rpc_, address, recent_metrics_rpc, request));
+                         co_await api::ask(core_.rpc, address, recent_metrics_rpc, request));
   samples_.add(reply.servers, unix_now());
   if (exchanged_term_ == term) exchanged_at_[address] = began;
   co_return Result<void>{};
 }
 
 Task<api::RecentMetrics> Trends::collect(std::vector<Server> servers) {
-  return run_on(jobs_.loop(), collect_on_main(std::move(servers)));
+  return run_on(core_.main, collect_on_main(std::move(servers)));
 }
 
 Task<api::RecentMetrics> Trends::collect_on_main(std::vector<Server> servers) {
@@ -111,10 +104,11 @@ Task<api::RecentMetrics> Trends::collect_on_main(std::vector<Server> servers) {
   api::RecentMetrics report{
       .interval_seconds = sample_interval_s,
       .unix_time = (now - std::min(now, settling_s)) / sample_interval_s * sample_interval_s};
-  std::erase_if(servers,
-                [this](const Server& one) { return equal_ignoring_case(one.name, node_name_); });
+  std::erase_if(servers, [this](const Server& one) {
+    return equal_ignoring_case(one.name, core_.node_name);
+  });
   const auto results =
-      co_await api::ask_all(jobs_.loop(), "trends", servers,
+      co_await api::ask_all(core_.main, "trends", servers,
                             [this](const Server& server) { return exchange(server.address); });
   for (std::size_t n = 0; n < servers.size(); ++n) {
     if (results[n]) continue;

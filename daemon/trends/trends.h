@@ -10,27 +10,22 @@
 #include <vector>
 
 #include "api/model/trends.h"
-#include "api/rpc/rpc.h"
-#include "base/jobs/runner.h"
-#include "base/run/clock.h"
-#include "base/run/loop.h"
-#include "base/run/metrics.h"
-#include "daemon/replica/replica.h"
+#include "daemon/subsystem/subsystem.h"
 #include "daemon/trends/sampler.h"
 #include "daemon/trends/samples.h"
 
 namespace conclave::daemon {
 
-class Trends {
+class Trends final : public Subsystem {
  public:
   struct Server {
     std::string name;
     std::string address;  ///< Of its RPC port.
   };
 
-  /// All references outlive this object.
-  Trends(JobRunner& jobs, Replica& replica, api::Rpc& rpc, api::RpcHandlers& handlers,
-         std::string node_name);
+  explicit Trends(const ServerCore& core);
+
+  void add_routes(api::Router& router, ServerContext& front) override;
 
   // The job calls these two in every interval.
   void take_sample();
@@ -46,11 +41,7 @@ class Trends {
   Task<api::RecentMetrics> collect_on_main(std::vector<Server> servers);
   std::uint64_t unix_now() const;
 
-  JobRunner& jobs_;
-  const Clock& clock_;
-  Replica& replica_;
-  api::Rpc& rpc_;
-  const std::string node_name_;
+  const ServerCore& core_;
   MetricsSampler sampler_;
   RecentSamples samples_;
   /// When the last successful exchange with an address began. Cleared in every new term, because a

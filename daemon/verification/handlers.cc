@@ -1,12 +1,13 @@
 // Endpoints of replica verification. Any server answers, from its own state.
 
+#include <functional>
 #include <string>
 #include <utility>
 
 #include "api/codec/writer.h"
 #include "api/rest/respond.h"
-#include "daemon/http/handlers.h"
 #include "daemon/http/parameters.h"
+#include "daemon/http/routes.h"
 #include "daemon/request/cluster_state.h"
 #include "daemon/request/read.h"
 #include "daemon/request/write.h"
@@ -16,7 +17,8 @@
 namespace conclave::daemon {
 namespace {
 
-api::Response verification_response(ServerContext& context, const Requester& requester) {
+api::Response verification_response(const Verifier& verifier, ServerContext& context,
+                                    const Requester& requester) {
   const auto state = read_verification_state(context, requester);
   if (!state) return api::error_response(state.error());
   // Such a token can download the whole state anyway.
@@ -25,27 +27,23 @@ api::Response verification_response(ServerContext& context, const Requester& req
   ReportSetting setting{.now = context.clock.wall_now(),
                         .is_available = current_feature_level(context) >= release_0_3_level,
                         .shows_keys = may_read_all.has_value()};
-  if (context.verifier != nullptr) {
-    setting.interval = context.verifier->interval();
-    setting.percent = context.verifier->percent();
-  }
+  setting.interval = verifier.interval();
+  setting.percent = verifier.percent();
   return api::json_response(api::to_json(verification_report(*state, setting)));
 }
 
-}  // namespace
-
-Task<api::Response> verification::read(ServerContext* context, Requester requester,
-                                       api::Request request, std::string) {
+Task<api::Response> get_verification(const Verifier* verifier, ServerContext* context,
+                                     Requester requester, api::Request request, std::string) {
   const auto options = read_options(request, *context->settings);
   if (!options) co_return api::error_response(options.error());
   const auto barrier = co_await await_barrier(context, &requester, *options);
   if (!barrier) co_return api::error_response(barrier.error());
-  co_return verification_response(*context, requester);
+  co_return verification_response(*verifier, *context, requester);
 }
 
 /// The response names the verification as `Running`, or as `Last` if it has ended already.
-Task<api::Response> verification::begin(ServerContext* context, Requester requester, api::Request,
-                                        std::string) {
+Task<api::Response> request_verification(const Verifier* verifier, ServerContext* context,
+                                         Requester requester, api::Request, std::string) {
   auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
   if (!barrier) co_return api::error_response(barrier.error());
   if (current_feature_level(*context) < release_0_3_level) {
@@ -60,7 +58,16 @@ Task<api::Response> verification::begin(ServerContext* context, Requester reques
   if (!outcome) co_return api::error_response(outcome.error());
   barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
   if (!barrier) co_return api::error_response(barrier.error());
-  co_return verification_response(*context, requester);
+  co_return verification_response(*verifier, *context, requester);
+}
+
+}  // namespace
+
+void Verifier::add_routes(api::Router& router, ServerContext& front) {
+  add_endpoint(router, front, {api::Method::get, "/v1/operator/verification"},
+               std::bind_front(get_verification, this));
+  add_endpoint(router, front, {api::Method::put, "/v1/operator/verification"},
+               std::bind_front(request_verification, this));
 }
 
 }  // namespace conclave::daemon

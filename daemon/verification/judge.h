@@ -5,7 +5,7 @@
 /// A server differs only from a majority of the voters whose states are equal and intact. Learners
 /// are compared, but are not part of that majority. Without such a majority no server differs, so
 /// a cause that all servers share makes none of them give up its data
-/// (cli/agent/process/server/rejoin.h).
+/// (daemon/server/rejoin.h).
 
 #include <cstddef>
 #include <cstdint>

@@ -7,6 +7,10 @@
 #include "base/core/uuid.h"
 #include "base/core/version.h"
 #include "base/run/log.h"
+#include "base/run/run_on.h"
+#include "daemon/problems/facts.h"
+#include "daemon/request/authorization/permissions.h"
+#include "daemon/request/cluster_state.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/state/verification.h"
 #include "daemon/store/damage.h"
@@ -27,36 +31,44 @@ bool is_disagreement(const api::VerificationState& state) {
   return state.last && state.last->result == api::verification_result::disagreement;
 }
 
+/// Runs on the loop of `front`.
+Task<api::VerificationReport> report_on_front(AccessContext* front, ReportSetting setting) {
+  setting.is_available = current_feature_level(*front) >= release_0_3_level;
+  co_return verification_report(read_verification(whole_state(*front).rows()), setting);
+}
+
 }  // namespace
 
-Verifier::Verifier(Parts parts)
-    : parts_(std::move(parts)),
-      reader_(parts_.store.make_reader()),
-      age_(parts_.metrics.gauge("conclave.verification.age_seconds",
-                                "Time since all servers passed a verification, or since the "
-                                "cluster could first verify")),
-      interval_(
-          parts_.metrics.gauge("conclave.verification.interval_seconds",
-                               "Time between scheduled verifications; 0: none are scheduled")),
-      disagreement_(parts_.metrics.gauge(
+Verifier::Verifier(const ServerCore& core, Nanos interval,
+                   std::function<void(const std::string&)> quarantine)
+    : core_(core),
+      scheduled_interval_(interval),
+      quarantine_(std::move(quarantine)),
+      reader_(core_.store.make_reader()),
+      age_(core_.metrics.gauge("conclave.verification.age_seconds",
+                               "Time since all servers passed a verification, or since the "
+                               "cluster could first verify")),
+      interval_(core_.metrics.gauge("conclave.verification.interval_seconds",
+                                    "Time between scheduled verifications; 0: none are scheduled")),
+      disagreement_(core_.metrics.gauge(
           "conclave.verification.disagreement",
           "1 if the last verification found differences or damage, and no agreeing majority")),
       differing_(
-          parts_.metrics.gauge("conclave.verification.differing_servers",
-                               "Servers that differed from the majority in the last verification")),
-      watch_job_(parts_.jobs.add({.name = "verification",
-                                  .delay = verifier_period,
-                                  .period = verifier_period,
-                                  .begin = [this] { refresh(); },
-                                  .end = [this] { hasher_.stop(); },
-                                  .run = [this](JobRun) { return watch(); }})),
-      lead_job_(parts_.jobs.add({.name = "verification_schedule",
-                                 .scope = JobScope::term,
+          core_.metrics.gauge("conclave.verification.differing_servers",
+                              "Servers that differed from the majority in the last verification")),
+      watch_job_(core_.jobs.add({.name = "verification",
+                                 .delay = verifier_period,
                                  .period = verifier_period,
-                                 .run = [this](JobRun run) { return lead(run); }})) {
-  parts_.replica.on_verification([this] { on_applied(); });
+                                 .begin = [this] { refresh(); },
+                                 .end = [this] { hasher_.stop(); },
+                                 .run = [this](JobRun) { return watch(); }})),
+      lead_job_(core_.jobs.add({.name = "verification_schedule",
+                                .scope = JobScope::term,
+                                .period = verifier_period,
+                                .run = [this](JobRun run) { return lead(run); }})) {
+  core_.replica.on_verification([this] { on_applied(); });
   api::serve(
-      parts_.handlers, replica_digest_rpc,
+      core_.handlers, replica_digest_rpc,
       [this](const api::RpcPeer&, const Result<DigestCall>& call) { return answer_call(call); });
 }
 
@@ -65,6 +77,11 @@ api::VerificationState Verifier::refresh() {
   note_verdict(state);
   show(state);
   return state;
+}
+
+Task<void> Verifier::add_cluster_facts(problems::Facts* facts, AccessContext* front) {
+  const ReportSetting setting{.interval = scheduled_interval_, .now = facts->now};
+  facts->verification = co_await run_on(front->loop, report_on_front(front, setting));
 }
 
 api::VerificationState Verifier::read_state() { return read_verification(reader_->open().rows()); }
@@ -78,8 +95,8 @@ void Verifier::on_applied() {
   } else if (std::exchange(hashed_number_, state.number) != state.number) {
     abandoned_.clear();
     percent_ = 0;
-    hasher_.begin(parts_.store.freeze());
-    file_bytes_at_mark_ = parts_.store.usage().file_bytes;
+    hasher_.begin(core_.store.freeze());
+    file_bytes_at_mark_ = core_.store.usage().file_bytes;
   }
   watch_job_.wake();
   lead_job_.wake();
@@ -92,10 +109,10 @@ void Verifier::note_verdict(const api::VerificationState& state) {
   has_reported_damage_ =
       has_reported_damage_ ||
       std::ranges::any_of(state.last->servers, [this](const api::VerifiedServer& server) {
-        return server.id == parts_.node_id && !server.problem.empty() &&
-               server.incarnation == format_uuid(parts_.incarnation());
+        return server.id == core_.node_id && !server.problem.empty() &&
+               server.incarnation == format_uuid(core_.log.incarnation);
       });
-  const auto* self = find_differing(*state.last, parts_.node_id, parts_.incarnation());
+  const auto* self = find_differing(*state.last, core_.node_id, core_.log.incarnation);
   if (self != nullptr) quarantine_reason_ = quarantine_reason(*state.last, *self);
 }
 
@@ -104,12 +121,12 @@ Task<JobResult> Verifier::watch() {
   const api::VerificationState state = refresh();
   if (!state.is_running() || state.number != hashed_number_) hasher_.discard();
   limit_growth();
-  if (!parts_.jobs.is_leading()) percent_ = hasher_.percent();
+  if (!core_.jobs.is_leading()) percent_ = hasher_.percent();
   // Servers may have been removed since the verdict.
-  const auto is_other = [this](const raft::NodeId& id) { return id.value != parts_.node_id; };
-  if (!quarantine_reason_.empty() && raft::has_quorum(parts_.raft.configuration(), is_other)) {
+  const auto is_other = [this](const raft::NodeId& id) { return id.value != core_.node_id; };
+  if (!quarantine_reason_.empty() && raft::has_quorum(core_.raft.configuration(), is_other)) {
     watch_job_.stop();
-    parts_.quarantine(quarantine_reason_);
+    quarantine_(quarantine_reason_);
   } else if (SkipDamagedRows::has_skipped() && !has_reported_damage_ && !state.is_running()) {
     co_return co_await report_damage();
   }
@@ -120,7 +137,7 @@ Task<JobResult> Verifier::watch() {
 Task<JobResult> Verifier::report_damage() {
   if (feature_level(reader_->open().rows()) < release_0_3_level) co_return JobResult();
   Command command{.body = ChangeVerification{.verb = VerificationVerb::begin}};
-  const auto outcome = co_await parts_.replica.propose(std::move(command));
+  const auto outcome = co_await core_.replica.propose(std::move(command));
   if (!outcome) co_return std::unexpected(outcome.error());
   has_reported_damage_ = true;
   log_warn("verify", "verification {} was requested because this server has a damaged row",
@@ -130,7 +147,7 @@ Task<JobResult> Verifier::report_damage() {
 
 void Verifier::limit_growth() {
   if (!hasher_.is_hashing()) return;
-  const Store::Usage usage = parts_.store.usage();
+  const Store::Usage usage = core_.store.usage();
   const std::uint64_t growth = usage.file_bytes - std::min(usage.file_bytes, file_bytes_at_mark_);
   if (growth <= std::min(usage.disk_free_bytes, hashing_growth_bytes_max)) return;
   hasher_.discard();
@@ -139,10 +156,10 @@ void Verifier::limit_growth() {
 }
 
 void Verifier::show(const api::VerificationState& state) {
-  const Nanos age = verification_age(state, parts_.clock.wall_now());
+  const Nanos age = verification_age(state, core_.clock.wall_now());
   age_.set(std::chrono::duration<double>(age).count());
   const bool is_available = feature_level(reader_->open().rows()) >= release_0_3_level;
-  interval_.set(is_available ? std::chrono::duration<double>(parts_.interval).count() : 0);
+  interval_.set(is_available ? std::chrono::duration<double>(scheduled_interval_).count() : 0);
   if (!state.last) return;
   disagreement_.set(is_disagreement(state) ? 1 : 0);
   differing_.set(static_cast<double>(std::ranges::count(
@@ -155,8 +172,8 @@ Result<DigestAnswer> Verifier::answer_call(const Result<DigestCall>& call) {
 }
 
 DigestAnswer Verifier::own_answer(std::uint64_t number) {
-  DigestAnswer answer{.node_id = parts_.node_id,
-                      .incarnation = format_uuid(parts_.incarnation()),
+  DigestAnswer answer{.node_id = core_.node_id,
+                      .incarnation = format_uuid(core_.log.incarnation),
                       .version = std::string(conclave_version)};
   const bool has_mark = hashed_number_ == number;
   if (has_mark && hasher_.is_hashing()) {
@@ -169,7 +186,7 @@ DigestAnswer Verifier::own_answer(std::uint64_t number) {
   } else if (read_state().number >= number) {
     answer.problem = "it restarted or installed a snapshot during the verification";
   } else {
-    answer.progress = parts_.store.applied().index;
+    answer.progress = core_.store.applied().index;
   }
   return answer;
 }

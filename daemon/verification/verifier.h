@@ -15,42 +15,25 @@
 #include <string>
 
 #include "api/model/verification.h"
-#include "api/rpc/rpc.h"
-#include "base/jobs/runner.h"
-#include "base/run/clock.h"
-#include "base/run/loop.h"
 #include "base/run/metrics.h"
-#include "daemon/members/raft_control.h"
-#include "daemon/replica/raft_replica.h"
 #include "daemon/store/store.h"
+#include "daemon/subsystem/subsystem.h"
 #include "daemon/verification/collection.h"
 #include "daemon/verification/hasher.h"
 
 namespace conclave::daemon {
 
-class Verifier {
+class Verifier final : public Subsystem {
  public:
-  /// The references outlive the verifier.
-  struct Parts {
-    JobRunner& jobs;
-    GenerationStore& store;
-    RaftReplica& replica;  ///< Not started yet.
-    RaftControl& raft;
-    api::Rpc& rpc;
-    api::RpcHandlers& handlers;
-    std::string node_id;
-    Nanos interval{};  ///< Zero = only on request.
-    std::function<raft::Incarnation()> incarnation;
-    /// Stops this server and replaces its state (cli/agent/process/server/rejoin.h). Called at most
-    /// once.
-    std::function<void(const std::string& reason)> quarantine;
-    Loop& main = jobs.loop();
-    const Clock& clock = jobs.clock();
-    Metrics& metrics = jobs.metrics();
-  };
-  explicit Verifier(Parts parts);
+  /// With an `interval` of zero, verifications run only on request. `quarantine` stops this server
+  /// and replaces its state (daemon/server/rejoin.h). The verifier calls it at most once.
+  Verifier(const ServerCore& core, Nanos interval,
+           std::function<void(const std::string& reason)> quarantine);
 
-  Nanos interval() const { return parts_.interval; }
+  void add_routes(api::Router& router, ServerContext& front) override;
+  Task<void> add_cluster_facts(problems::Facts* facts, AccessContext* front) override;
+
+  Nanos interval() const { return scheduled_interval_; }
   /// Of the running verification: see api::RunningVerification.
   std::uint64_t percent() const { return percent_; }
 
@@ -74,7 +57,9 @@ class Verifier {
 
   api::VerificationState read_state();
 
-  const Parts parts_;
+  const ServerCore& core_;
+  const Nanos scheduled_interval_;
+  const std::function<void(const std::string&)> quarantine_;
   const std::unique_ptr<Reader> reader_;
   StateHasher hasher_;
   std::uint64_t hashed_number_ = 0;  ///< The verification that `hasher_` works for.
@@ -82,7 +67,7 @@ class Verifier {
   std::string abandoned_;  ///< Why hashing was given up; "" = it was not.
   std::string quarantine_reason_;
   std::uint64_t noted_number_ = 0;  ///< Of the last verdict that was looked at.
-  const Nanos started_at_ = parts_.clock.boot_now();
+  const Nanos started_at_ = core_.clock.boot_now();
   Nanos next_hand_over_{};
   std::atomic<std::uint64_t> percent_ = 0;
   bool has_reported_damage_ = false;  ///< A verdict has it, or a verification was requested.

@@ -45,15 +45,15 @@ Task<JobResult> Verifier::lead(JobRun run) {
   // A command would raise a lower level, and rule out a downgrade.
   if (feature_level(reader_->open().rows()) < release_0_3_level) co_return JobResult();
   api::VerificationState state = read_state();
-  const Nanos warm_at = started_at_ + std::min(parts_.interval, verifier_warm_up);
-  if (parts_.interval > Nanos{} && parts_.clock.boot_now() >= warm_at) {
-    const Nanos now = parts_.clock.wall_now();
-    const auto due = next_verification(state, parts_.interval, now);
+  const Nanos warm_at = started_at_ + std::min(scheduled_interval_, verifier_warm_up);
+  if (scheduled_interval_ > Nanos{} && core_.clock.boot_now() >= warm_at) {
+    const Nanos now = core_.clock.wall_now();
+    const auto due = next_verification(state, scheduled_interval_, now);
     const bool is_due = due && *due <= now;
     if (is_due || state.scheduled_at == Nanos{}) {
       Command command =
           verification_command(is_due ? VerificationVerb::begin : VerificationVerb::schedule);
-      CONCLAVE_CO_TRY(co_await parts_.replica.propose_as_leader(std::move(command)));
+      CONCLAVE_CO_TRY(co_await core_.replica.propose_as_leader(std::move(command)));
       if (run.is_cancelled()) co_return JobResult();
       state = read_state();
     }
@@ -64,18 +64,18 @@ Task<JobResult> Verifier::lead(JobRun run) {
 }
 
 void Verifier::hand_over_if_damaged(const api::Verdict& verdict) {
-  if (parts_.clock.boot_now() < next_hand_over_) return;
-  const auto better = better_leaders(verdict, parts_.node_id, parts_.incarnation());
+  if (core_.clock.boot_now() < next_hand_over_) return;
+  const auto better = better_leaders(verdict, core_.node_id, core_.log.incarnation);
   if (better.empty()) return;
-  for (const raft::PeerStanding& peer : parts_.raft.peers()) {
+  for (const raft::PeerStanding& peer : core_.raft.peers()) {
     const Nanos silence =
-        parts_.raft.tick_length() * static_cast<std::int64_t>(peer.ticks_since_heard);
+        core_.raft.tick_length() * static_cast<std::int64_t>(peer.ticks_since_heard);
     const bool is_ready =
-        peer.match_index >= parts_.raft.commit_index() && silence <= 3 * parts_.raft.heartbeat();
+        peer.match_index >= core_.raft.commit_index() && silence <= 3 * core_.raft.heartbeat();
     if (!is_ready || std::ranges::find(better, peer.id.value) == better.end()) continue;
-    if (!parts_.raft.transfer_leadership(peer.id)) continue;
+    if (!core_.raft.transfer_leadership(peer.id)) continue;
     log_warn("verify", "transferring leadership, because this server's state is damaged");
-    next_hand_over_ = parts_.clock.boot_now() + damaged_hand_over_pause;
+    next_hand_over_ = core_.clock.boot_now() + damaged_hand_over_pause;
     return;
   }
 }
@@ -86,44 +86,44 @@ Task<JobResult> Verifier::conclude(JobRun run, std::uint64_t number) {
   for (Nanos pause = digest_poll_min;; pause = std::min(2 * pause, digest_poll_max)) {
     std::vector<DigestWait*> asked;
     std::vector<raft::Server> pending;
-    const raft::Configuration configuration = parts_.raft.configuration();
+    const raft::Configuration configuration = core_.raft.configuration();
     for (const raft::Server& server : configuration.servers) {
       const std::string& id = server.id.value;
       if (!waits.contains(id)) {
-        waits.emplace(id, DigestWait(id, names.name_of(id), parts_.clock.boot_now()));
+        waits.emplace(id, DigestWait(id, names.name_of(id), core_.clock.boot_now()));
       }
       if (waits.at(id).is_over()) continue;
       asked.push_back(&waits.at(id));
       pending.push_back(server);
     }
     auto answers =
-        co_await api::ask_all(parts_.main, "digest", pending,
+        co_await api::ask_all(core_.main, "digest", pending,
                               [&](const raft::Server& server) { return ask(server, number); });
     std::uint64_t slowest = 100;
     for (std::size_t i = 0; i < asked.size(); ++i) {
-      asked[i]->note(std::move(answers[i]), parts_.clock.boot_now());
+      asked[i]->note(std::move(answers[i]), core_.clock.boot_now());
       slowest = std::min(slowest, asked[i]->percent());
     }
     percent_ = slowest;
     const bool is_over = std::ranges::all_of(asked, &DigestWait::is_over);
-    if (!is_over) co_await parts_.jobs.sleep(pause);
+    if (!is_over) co_await core_.jobs.sleep(pause);
     if (run.is_cancelled()) co_return JobResult();
     if (is_over) break;
   }
   std::vector<ServerDigest> digests;
   digests.reserve(waits.size());
   for (const auto& [id, wait] : waits) digests.push_back(wait.result());
-  const api::Verdict verdict = judge_digests(number, parts_.raft.configuration(), digests);
+  const api::Verdict verdict = judge_digests(number, core_.raft.configuration(), digests);
   Command command = verification_command(VerificationVerb::end, verdict);
-  const auto outcome = co_await parts_.replica.propose_as_leader(std::move(command));
+  const auto outcome = co_await core_.replica.propose_as_leader(std::move(command));
   if (!outcome) co_return std::unexpected(outcome.error());
   if (outcome->done) log_verdict(verdict);
   co_return JobResult();
 }
 
 Task<Result<DigestAnswer>> Verifier::ask(raft::Server server, std::uint64_t number) {
-  if (server.id.value == parts_.node_id) co_return own_answer(number);
-  co_return co_await api::ask(parts_.rpc, server.address, replica_digest_rpc, {number});
+  if (server.id.value == core_.node_id) co_return own_answer(number);
+  co_return co_await api::ask(core_.rpc, server.address, replica_digest_rpc, {number});
 }
 
 }  // namespace conclave::daemon

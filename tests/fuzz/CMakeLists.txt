@@ -40,7 +40,7 @@ conclave_fuzz(page_walk SOURCES page_walk_fuzz.cc DEPS daemon_store)
 conclave_fuzz(records SOURCES records_fuzz.cc DEPS daemon_command raft_core)
 conclave_fuzz(request_target SOURCES request_target_fuzz.cc DEPS api_http api_query api_rest)
 conclave_fuzz(server_api SOURCES server_api_fuzz.cc ../unit/daemon_http/server_fixture.cc
-              DEPS daemon_http daemon_state daemon_store GTest::gtest)
+              DEPS daemon_http daemon_server daemon_state daemon_store GTest::gtest)
 conclave_fuzz(snapshot SOURCES snapshot_fuzz.cc DEPS daemon_snapshot)
 conclave_fuzz(store_files SOURCES store_files_fuzz.cc DEPS daemon_store)
 conclave_fuzz(text_values SOURCES text_values_fuzz.cc DEPS base_core)

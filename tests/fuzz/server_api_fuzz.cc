@@ -46,6 +46,10 @@ class Server final : public daemon::ServerTest {
     const std::string_view target = line.substr(std::min(space + 1, line.size()));
     api::Request probe;
     if (verb == verbs.end() || !api::parse_target(target, probe)) return;
+    // These two would connect or write to whatever the input names.
+    const bool reaches_out =
+        probe.path == "/v1/operator/link" || probe.path == "/v1/operator/backup";
+    if (reaches_out && verb->method == api::Method::put) return;
     api::Response response = respond(
         verb->method, target, std::string(text.substr(std::min(line_end + 1, text.size()))), {});
     if (response.parked != nullptr) return wait(std::move(response.parked));

@@ -7,6 +7,8 @@ from tree import TOP_FOLDERS, code_of
 CODECS = ("daemon/http/", "daemon/dns/", "daemon/etcd/server/", "daemon/zookeeper/server/")
 SERVICES = ("daemon/http/", "daemon/acl/", "daemon/locks/", "daemon/stream/", "daemon/etcd/",
             "daemon/zookeeper/", "daemon/agentless/")
+# A subsystem has its HTTP handlers in a file of this name.
+HANDLERS = "/handlers.cc"
 UNCHECKED = re.compile(r"\bwhole_state\b|\bGuard::open\b")
 OWN_PATH = re.compile(r"Guard::open\([^()]*replica\)|\bapi::Admission\b|\badmission\.admit\(")
 # `backup restore` compares two messages, only so that it does not print the same damage twice.
@@ -15,7 +17,8 @@ WORDING = re.compile(r"(?:\.|->)message\)?\.(?:starts_with|ends_with|contains|fi
 
 def matches(tree, folders, pattern, advice):
     for path in tree.sources():
-        if path.startswith(folders) and (found := pattern.search(code_of(tree.text(path)))):
+        is_covered = path.startswith(folders) or path.endswith(HANDLERS)
+        if is_covered and (found := pattern.search(code_of(tree.text(path)))):
             yield f"{path}: {found.group()} {advice}"
 
 

@@ -1,14 +1,10 @@
 conclave_library(
-  DEPS base_core base_run base_jobs base_net raft_core raft_wal raft_net raft_host api_model
-       api_codec api_http api_audit api_admission api_rest api_ui api_rpc api_locks api_etcd
-       daemon_store daemon_tables daemon_state daemon_read daemon_snapshot daemon_replica
-       daemon_expiry daemon_request daemon_members daemon_security daemon_etcd_service
-       daemon_federation daemon_etcd_server daemon_command daemon_zookeeper_service
-       daemon_zookeeper_server daemon_backup daemon_verification daemon_trends daemon_problems
-       daemon_http agent_local agent_acl agent_link agent_checks agent_sync agent_dns daemon_dns
-       agent_http cli_agent_sockaddr cli_agent_discover cli_agent_config cli_commands cli_offline
-       cli_convert cli_wrapper daemon_clients daemon_locks daemon_space daemon_agentless agent_xds
-       fmt::fmt Threads::Threads)
+  DEPS base_core base_run base_jobs base_net raft_core api_model api_codec api_http api_audit
+       api_admission api_rest api_ui api_rpc daemon_store daemon_tables daemon_replica
+       daemon_request daemon_members daemon_security daemon_federation daemon_problems daemon_http
+       agent_local agent_acl agent_link agent_checks agent_sync agent_dns daemon_dns agent_http
+       cli_agent_sockaddr cli_agent_discover cli_agent_config cli_commands cli_offline cli_convert
+       cli_wrapper daemon_agentless agent_xds daemon_server fmt::fmt Threads::Threads)
 if(TARGET PkgConfig::SYSTEMD)
   target_link_libraries(cli_agent_process PUBLIC PkgConfig::SYSTEMD)
   target_compile_definitions(cli_agent_process PRIVATE CONCLAVE_HAS_SYSTEMD)

@@ -28,7 +28,6 @@
 #include "cli/agent/process/listeners.h"
 #include "cli/agent/process/role.h"
 #include "cli/agent/process/security/tls_part.h"
-#include "daemon/server/rejoin.h"
 #include "cli/agent/process/shutdown_deadline.h"
 #include "cli/agent/process/surroundings.h"
 #include "cli/agent/process/telemetry/log_copies.h"
@@ -37,6 +36,7 @@
 #include "cli/agent/process/telemetry/statsd.h"
 #include "cli/commands/reload_report.h"
 #include "daemon/members/history/note.h"
+#include "daemon/server/rejoin.h"
 
 namespace conclave::cli {
 namespace {
@@ -180,7 +180,7 @@ Result<void> AgentProcess::build() {
                                             : DataDir::open(config_.data_dir, config_.node_id));
   data_dir_.emplace(std::move(data_dir));
   identity_ = {data_dir_->node_id(), address, data_dir_->path()};
-  if (config_.server && !config_.data_dir.empty()) quarantine_on_damage(identity_.data_dir);
+  if (config_.server && !config_.data_dir.empty()) daemon::quarantine_on_damage(identity_.data_dir);
   tokens_.emplace(config_.acl, config_.dev ? "" : own_tokens_path(identity_.data_dir));
   CONCLAVE_TRY(tokens_->load());
   CONCLAVE_TRY_ASSIGN(audit_, api::AuditLog::open(config_.audit, metrics_));
@@ -353,7 +353,7 @@ void AgentProcess::give_up(const std::string& sentence) {
   log_error("agent", "{}", sentence);
   failure_ = sentence;
   if (ending_) return;
-  must_restart_ = is_quarantined(identity_.data_dir) ||
+  must_restart_ = daemon::is_quarantined(identity_.data_dir) ||
                   daemon::is_history_abandoned(identity_.data_dir + "/raft");
   if (must_restart_) deadline_.restart_instead();
   end(false);
@@ -434,7 +434,7 @@ Result<int> run_agent_process(AgentConfig config, LoadConfig load, const Termina
     must_restart = process.must_restart();
     return code;
   }();
-  if (must_restart) restart_process();
+  if (must_restart) daemon::restart_process();
   stop_log();
   return ended;
 }

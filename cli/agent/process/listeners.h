@@ -14,12 +14,7 @@
 
 namespace conclave::cli {
 
-/// One loop's descriptor of a listening socket, which its server owns later.
-struct HttpSocket {
-  int descriptor = -1;
-  std::shared_ptr<const ListenerTls> tls;  ///< nullptr: HTTP in the clear.
-  Protocol protocol = Protocol::http;
-};
+using daemon::HttpSocket;
 
 /// The open HTTP, HTTPS, etcd, ZooKeeper, gRPC and metrics sockets of this process. The files of
 /// UNIX sockets are removed with this object.

@@ -68,7 +68,7 @@ void ShutdownDeadline::expire() {
       fmt::format("Shutdown took too long: exiting now, still waiting for {}", awaited_.load());
   if (must_restart_ && !is_signalled_) {
     log_error("agent", "{}", sentence);
-    restart_process();
+    daemon::restart_process();
   }
   log_and_exit(exit_code_, "agent", sentence);
 }

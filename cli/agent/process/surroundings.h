@@ -15,6 +15,7 @@
 #include "base/run/loop.h"
 #include "cli/agent/config/agent_config.h"
 #include "cli/agent/process/options.h"
+#include "daemon/server/sockets.h"
 
 namespace conclave::cli {
 
@@ -36,7 +37,7 @@ Nanos watchdog_limit();
 /// process that hangs. The loops must outlive the job.
 JobSpec watchdog_job(std::vector<Loop*> loops, Nanos limit);
 
-enum class Protocol : std::uint8_t { http, etcd, zookeeper, metrics, etcd_metrics, grpc };
+using daemon::Protocol;
 
 /// Where the agent answers HTTP.
 struct ListeningPlace {

@@ -17,7 +17,6 @@
 #include "daemon/request/list_output.h"
 
 namespace conclave::daemon {
-class FileShrinker;
 class SnapshotService;
 }  // namespace conclave::daemon
 
@@ -28,7 +27,7 @@ struct Services {
   Keyspace& keyspace;
   ClusterOperations& cluster;
   SnapshotService& snapshots;
-  FileShrinker& shrinker;
+  std::function<Task<Result<void>>()> defragment;  ///< Shrinks this server's state file.
 };
 
 struct Call {

@@ -14,7 +14,6 @@
 #include "daemon/etcd/service/authorization.h"
 #include "daemon/etcd/service/reading.h"
 #include "daemon/etcd/service/status.h"
-#include "daemon/space/file_shrinker.h"
 
 namespace conclave::daemon::etcd {
 namespace {
@@ -136,7 +135,7 @@ Task<GrpcResult<HeaderResponse>> defragment(Call* call, EmptyMessage) {
     if (auto reason = call->interruption()) co_return std::unexpected(std::move(*reason));
     co_await call->wait(sweep_poll_interval);
   }
-  const Result<void> done = co_await call->services.shrinker.shrink_here();
+  const Result<void> done = co_await call->services.defragment();
   if (!done) co_return api::fail_call(GrpcCode::failed_precondition, done.error().message);
   co_return HeaderResponse{keyspace->header()};
 }

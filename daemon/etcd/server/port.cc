@@ -42,7 +42,7 @@ void refuse_at_gateway(api::Exchange& exchange, const GrpcStatus& status) {
 }  // namespace
 
 Port::Port(Services services, std::vector<std::string> own_names)
-    : services_(services),
+    : services_(std::move(services)),
       own_names_(std::move(own_names)),
       serve_(
           [this](std::shared_ptr<api::Exchange> exchange) { return serve(std::move(exchange)); }),

@@ -11,11 +11,11 @@
 #include "api/formats/archive/archive_reader.h"
 #include "base/core/hash.h"
 #include "base/run/blocking/detached_call.h"
-#include "daemon/members/snapshot_archive.h"
 #include "daemon/etcd/service/authorization.h"
 #include "daemon/etcd/service/reading.h"
 #include "daemon/etcd/service/status.h"
 #include "daemon/etcd/snapshot/export.h"
+#include "daemon/members/snapshot_archive.h"
 
 namespace conclave::daemon::etcd {
 namespace {

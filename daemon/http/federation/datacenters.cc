@@ -19,7 +19,7 @@ constexpr std::size_t service_bytes_max = 48 << 20;
 /// Runs an operation of Federation, which belongs to the main loop.
 template <class T>
 Task<api::Response> operate(ServerContext* context, Task<Result<T>> operation) {
-  const Result<T> done = co_await run_on(context->federation->parts().main, std::move(operation));
+  const Result<T> done = co_await run_on(context->federation.parts().main, std::move(operation));
   if (!done) co_return api::error_response(done.error());
   if constexpr (std::is_void_v<T>) {
     co_return api::json_response("true");
@@ -33,7 +33,7 @@ Task<api::Response> operate_with(ServerContext* context, const api::Request& req
   auto body =
       api::decode_body<Body>(request.body.empty() ? "{}" : request.body, api::request_rules);
   if (!body) return answered(api::error_response(body.error()));
-  return operate(context, begin(*context->federation, std::move(*body)));
+  return operate(context, begin(context->federation, std::move(*body)));
 }
 
 Task<Result<std::string>> read_service_in(ServerContext* context, api::Request request) {
@@ -44,7 +44,7 @@ Task<Result<std::string>> read_service_in(ServerContext* context, api::Request r
 
 Task<api::Response> federation::report(ServerContext* context, Requester, api::Request,
                                        std::string) {
-  Federation& whole = *context->federation;
+  Federation& whole = context->federation;
   co_return api::json_response(api::to_json(co_await run_on(whole.parts().main, whole.report())));
 }
 
@@ -64,7 +64,7 @@ Task<api::Response> federation::link(ServerContext* context, Requester, api::Req
 
 Task<api::Response> federation::unlink(ServerContext* context, Requester, api::Request,
                                        std::string datacenter) {
-  return operate(context, context->federation->unlink(std::move(datacenter)));
+  return operate(context, context->federation.unlink(std::move(datacenter)));
 }
 
 Task<api::Response> federation::set_primary(ServerContext* context, Requester, api::Request request,
@@ -99,7 +99,7 @@ Task<api::Response> federation::service(ServerContext* context, Requester, api::
                                  "a list of all datacenters cannot block: each has its own index");
   }
   std::vector<std::string> names{context->settings->datacenter};
-  const auto view = context->federation->view();
+  const auto view = context->federation.view();
   for (const api::DatacenterStatus& other : view->others) names.push_back(other.name);
   std::vector<Task<Result<std::string>>> reads;
   for (const std::string& datacenter : names) {

@@ -33,8 +33,7 @@ bool has_failover(const api::ServiceQuery& query) { return query.failover != api
 Task<FailedOver> fail_over(ServerContext* context, const api::Request* client,
                            api::ServiceQuery query, std::string token) {
   FailedOver result{.datacenter = context->settings->datacenter};
-  if (context->federation == nullptr) co_return result;
-  const auto view = context->federation->view();
+  const auto view = context->federation.view();
   const auto order = failover_order(*view, std::exchange(query.failover, {}));
   const auto ask = [&](const std::string& datacenter) {
     api::Request request = request_for(*context, *client, datacenter, api::Method::get,

@@ -91,8 +91,8 @@ Task<api::Response> federation::export_objects(ServerContext* context, Requester
   }
   AclExport source;
   source.datacenter = context->settings->datacenter;
-  source.cluster_id = context->federation->view()->cluster_id;
-  source.is_primary = !context->federation->is_secondary();
+  source.cluster_id = context->federation.view()->cluster_id;
+  source.is_primary = !context->federation.is_secondary();
   // Queries that differ in this must not share an evaluation.
   request.query.push_back({"primary", source.is_primary ? "1" : "0"});
   return serve_read(context, std::move(requester), std::move(request),
@@ -108,7 +108,7 @@ Task<api::Response> federation::feed_mirror(ServerContext* context, Requester re
       .services = {},
       .after = *after,
       .is_probe = request.has_parameter("probe"),
-      .source = context->federation->view()->source,
+      .source = context->federation.view()->source,
       .feature_level = parse_uint(request.parameter("level").value_or("0")).value_or(0)};
   for (const auto& [name, value] : request.query) {
     if (name == "prefix") feed.prefixes.push_back(value);
@@ -129,7 +129,7 @@ Task<api::Response> federation::execute(ServerContext* context, Requester reques
 
 Task<api::Response> federation::servers(ServerContext* context, Requester, api::Request,
                                         std::string) {
-  return answered(api::json_response(api::to_json(context->federation->view()->servers)));
+  return answered(api::json_response(api::to_json(context->federation.view()->servers)));
 }
 
 }  // namespace conclave::daemon

@@ -97,7 +97,7 @@ Task<api::Response> change_acl_at_owner(ServerContext* context, const api::Handl
   const Requester requester = requester_of(request, *context->settings);
   const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
   if (!barrier) co_return api::error_response(barrier.error());
-  const std::string primary = context->federation->view()->primary;
+  const std::string primary = context->federation.view()->primary;
   if (request.has_parameter(for_primary_parameter)) {
     co_return api::text_response(500, context->settings->datacenter +
                                           " is not the primary datacenter, but follows " + primary);
@@ -129,8 +129,8 @@ Task<api::Response> change_acl_at_owner(ServerContext* context, const api::Handl
 }
 
 Task<void> await_copied_token(ServerContext* context, const Requester* requester) {
-  if (!context->federation->is_secondary()) co_return;
-  const auto view = context->federation->view();
+  if (!context->federation.is_secondary()) co_return;
+  const auto view = context->federation.view();
   const api::DatacenterStatus* primary = view->find(view->primary);
   if (primary == nullptr || !primary->is_up) co_return;
   api::Request request = api::make_request(api::Method::get, "/v1/acl/token/self");
@@ -143,8 +143,8 @@ Task<void> await_copied_token(ServerContext* context, const Requester* requester
     if (!error) cancel->cancel();
   });
   const auto body = co_await body_of(
-      co_await context->federation->call(&context->loop, view->primary, std::move(request),
-                                         requester->node, cancel),
+      co_await context->federation.call(&context->loop, view->primary, std::move(request),
+                                        requester->node, cancel),
       1 << 20);
   if (!body || !is_global_token(api::decode_body<TokenLocality>(*body))) co_return;
   co_await await_copy(context, [&] { return grant_now(*context, *requester).has_value(); });

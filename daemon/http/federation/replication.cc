@@ -23,8 +23,8 @@ std::string time_or_never(Nanos time) {
 Task<api::Response> acl::replication(ServerContext* context, Requester, api::Request request,
                                      std::string) {
   if (!context->settings->acl.enabled) co_return co_await disabled(context, {}, {}, {});
-  Federation* const whole = context->federation;
-  const bool is_on = whole != nullptr && whole->is_secondary();
+  Federation& whole = context->federation;
+  const bool is_on = whole.is_secondary();
   const LeaderInfo leader = context->replica.leader();
   if (is_on && !leader.is_leader && !leader.leader_address.empty() &&
       request.header(forwarded_mark).empty()) {
@@ -33,12 +33,12 @@ Task<api::Response> acl::replication(ServerContext* context, Requester, api::Req
     if (response) co_return std::move(*response);
   }
   const AclReplication status =
-      is_on ? co_await run_on(whole->parts().main, whole->replication()) : AclReplication{};
+      is_on ? co_await run_on(whole.parts().main, whole.replication()) : AclReplication{};
   std::string body;
   api::JsonObject(body)
       .add("Enabled", is_on)
       .add("Running", is_on && leader.is_leader)
-      .add("SourceDatacenter", is_on ? whole->view()->primary : "")
+      .add("SourceDatacenter", is_on ? whole.view()->primary : "")
       .add("ReplicationType", std::string_view(is_on ? "tokens" : ""))
       .add("ReplicatedIndex", status.index)
       .add("ReplicatedRoleIndex", status.index)

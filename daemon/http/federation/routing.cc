@@ -32,9 +32,8 @@ Task<api::Response> send_there(ServerContext* context, api::Request request,
                                std::shared_ptr<api::CallCancel> cancel) {
   Requester requester = requester_of(request, *context->settings);
   request.set_header(api::translate_header, requester.translates ? "1" : "");
-  return context->federation->call(&context->loop, std::move(requester.datacenter),
-                                   std::move(request), std::move(requester.node),
-                                   std::move(cancel));
+  return context->federation.call(&context->loop, std::move(requester.datacenter),
+                                  std::move(request), std::move(requester.node), std::move(cancel));
 }
 
 /// Other nodes do not get these two headers of Server-Sent Events.
@@ -50,11 +49,11 @@ void move_event_headers(api::Request& request) {
 
 bool is_for_elsewhere(const ServerContext& context, const api::Request& request) {
   const std::string_view asked = request.parameter("dc").value_or("");
-  return !asked.empty() && asked != context.settings->datacenter && context.federation != nullptr;
+  return !asked.empty() && asked != context.settings->datacenter;
 }
 
 Task<api::Response> pass_on(ServerContext* context, api::Request request) {
-  const bool is_known = context->federation->view()->find(*request.parameter("dc")) != nullptr;
+  const bool is_known = context->federation.view()->find(*request.parameter("dc")) != nullptr;
   if (!is_known || !request.header(api::origin_header).empty()) {
     co_return api::error_response(api::no_path_error());
   }
@@ -98,7 +97,7 @@ bool use_mirror(ServerContext& context, const std::string& rest, api::Request& r
   const auto options = read_options(request, *context.settings);
   const Requester requester = requester_of(request, *context.settings);
   if (!options || options->mode != api::Consistency::stale || requester.is_remote) return false;
-  const auto view = context.federation->view();
+  const auto view = context.federation.view();
   const api::DatacenterStatus* source = view->find(requester.datacenter);
   const auto mirror = source != nullptr
                           ? mirror_for(context, requester, rest, source->shares_tokens)

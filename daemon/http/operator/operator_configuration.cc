@@ -70,7 +70,7 @@ Task<api::Response> servers::settings(ServerContext* context, Requester, api::Re
       server.error = responses[n].error().message;
     }
   }
-  report.differences = problems::setting_differences(by_node);
+  report.differences = setting_differences(by_node);
   co_return api::json_response(api::to_json(report));
 }
 

@@ -55,11 +55,10 @@ std::vector<std::string> sharers_of_keys(const ServerContext& context,
                                          const api::Request& request) {
   std::vector<std::string> names;
   const auto local_only = request.parameter("local-only").value_or("false");
-  if (context.federation == nullptr || context.keyring == nullptr ||
-      parse_bool(local_only).value_or(true)) {
+  if (context.keyring == nullptr || parse_bool(local_only).value_or(true)) {
     return names;
   }
-  const auto view = context.federation->view();
+  const auto view = context.federation.view();
   for (const api::DatacenterStatus& other : view->others) {
     if (!other.has_own_keys) names.push_back(other.name);
   }

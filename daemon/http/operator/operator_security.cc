@@ -25,7 +25,7 @@ api::Response answer_of(const Result<void>& done) {
 }  // namespace
 
 Task<api::Response> security::report(ServerContext* context, Requester, api::Request, std::string) {
-  const auto report = co_await context->security->security_report();
+  const auto report = co_await context->security.security_report();
   if (!report) co_return api::error_response(report.error());
   co_return api::json_response(api::to_json(*report));
 }
@@ -34,21 +34,21 @@ Task<api::Response> security::change(ServerContext* context, Requester, api::Req
                                      std::string) {
   auto body = read_security_body<api::SecurityChange>(request);
   if (!body) co_return api::error_response(body.error());
-  co_return answer_of(co_await context->security->change_security(std::move(*body)));
+  co_return answer_of(co_await context->security.change_security(std::move(*body)));
 }
 
 Task<api::Response> security::create_join_token(ServerContext* context, Requester,
                                                 api::Request request, std::string) {
   auto body = read_security_body<api::JoinTokenRequest>(request);
   if (!body) co_return api::error_response(body.error());
-  const auto made = co_await context->security->create_join_token(std::move(*body));
+  const auto made = co_await context->security.create_join_token(std::move(*body));
   if (!made) co_return api::error_response(made.error());
   co_return api::json_response(api::to_json(*made));
 }
 
 Task<api::Response> security::remove_join_token(ServerContext* context, Requester, api::Request,
                                                 std::string id) {
-  co_return answer_of(co_await context->security->remove_join_token(std::move(id)));
+  co_return answer_of(co_await context->security.remove_join_token(std::move(id)));
 }
 
 }  // namespace conclave::daemon

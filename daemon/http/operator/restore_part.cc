@@ -32,7 +32,7 @@ using PartReading = std::function<std::string(const ReadRows&)>;
 Task<Result<PartReading>> part_reading(ServerContext* context, const api::Request* request,
                                        std::string name) {
   if (name == api::RestoredCluster::path_name) {
-    const auto present = co_await context->snapshots->present();
+    const auto present = co_await context->snapshots.present();
     co_return PartReading([id = present->cluster_id,
                            datacenter = context->settings->datacenter](const ReadRows& rows) {
       return api::to_json(api::RestoredCluster{id, datacenter, read_meta(rows).feature_level,

@@ -9,12 +9,12 @@
 #include "api/formats/archive/archive_writer.h"
 #include "api/rest/respond.h"
 #include "base/run/file.h"
-#include "daemon/members/snapshot_archive.h"
 #include "daemon/federation/federation.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/operator/snapshot_upload.h"
 #include "daemon/http/read.h"
 #include "daemon/members/operations.h"
+#include "daemon/members/snapshot_archive.h"
 #include "daemon/replica/snapshot_service.h"
 #include "daemon/request/cluster_state.h"
 #include "daemon/request/guarded.h"
@@ -76,8 +76,8 @@ bool must_raise_level(const ServerContext& context, const SnapshotUpload::Arrive
 
 std::vector<std::string> sharers_of_tokens(const ServerContext& context) {
   std::vector<std::string> names;
-  if (context.federation == nullptr || !context.settings->acl.enabled) return names;
-  const auto view = context.federation->view();
+  if (!context.settings->acl.enabled) return names;
+  const auto view = context.federation.view();
   for (const api::DatacenterStatus& other : view->others) {
     const bool is_unknown = other.primary.empty() && !other.is_up;
     if (other.shares_tokens && (is_unknown || other.primary == view->primary))
@@ -137,7 +137,7 @@ Task<Result<Outcome>> restore_snapshot(ServerContext* context, SnapshotUpload::A
   if (level >= release_0_3_level)
     what.revision_floor = revision_floor_at(context->clock.wall_now());
   if (level >= restore_rules_level) what.rules = arrived.rules;
-  co_return co_await context->snapshots->restore(std::move(arrived.path), std::move(what));
+  co_return co_await context->snapshots.restore(std::move(arrived.path), std::move(what));
 }
 
 }  // namespace
@@ -154,7 +154,7 @@ Task<api::Response> snapshot::save(ServerContext* context, Requester requester,
     if (!waited.has_value()) co_return api::error_response(waited.error());
     barrier = std::move(*waited);
   }
-  auto saved = co_await save_archive(context->snapshots, &context->cluster, *for_consul,
+  auto saved = co_await save_archive(&context->snapshots, &context->cluster, *for_consul,
                                      context->clock.wall_now(), context->settings->datacenter);
   if (!saved) co_return api::error_response(saved.error());
   api::Response response;

@@ -49,7 +49,7 @@ Task<api::Response> etcd_view::status(ServerContext* context, Requester requeste
   all.reserve(view.servers.size());
   for (const RaftServerView& server : view.servers) all.push_back({server.id, server.name});
   co_return view_response(*context, *barrier,
-                          etcd::report_status(*context->keyspace, requester, std::move(all)));
+                          etcd::report_status(context->keyspace, requester, std::move(all)));
 }
 
 Task<api::Response> etcd_view::keys(ServerContext* context, Requester requester,
@@ -58,7 +58,7 @@ Task<api::Response> etcd_view::keys(ServerContext* context, Requester requester,
   if (!paging) co_return api::error_response(paging.error());
   const auto barrier = co_await await_view_barrier(context, &requester, &request);
   if (!barrier) co_return api::error_response(barrier.error());
-  const auto page = co_await etcd::browse_keys(context->keyspace, std::move(requester),
+  const auto page = co_await etcd::browse_keys(&context->keyspace, std::move(requester),
                                                text_of(request, "prefix"),
                                                text_of(request, "separator"), *paging);
   co_return view_response(*context, *barrier, page);
@@ -70,7 +70,7 @@ Task<api::Response> etcd_view::key(ServerContext* context, Requester requester,
   if (name.empty()) co_return api::error_response({ErrorCode::bad_request, "Missing ?key"});
   const auto barrier = co_await await_view_barrier(context, &requester, &request);
   if (!barrier) co_return api::error_response(barrier.error());
-  const auto found = co_await etcd::browse_key(context->keyspace, std::move(requester), name);
+  const auto found = co_await etcd::browse_key(&context->keyspace, std::move(requester), name);
   co_return view_response(*context, *barrier, found);
 }
 
@@ -82,7 +82,7 @@ Task<api::Response> etcd_view::changes(ServerContext* context, Requester request
   if (!before) co_return api::error_response(before.error());
   const auto barrier = co_await await_view_barrier(context, &requester, &request);
   if (!barrier) co_return api::error_response(barrier.error());
-  const auto page = co_await etcd::browse_changes(context->keyspace, std::move(requester),
+  const auto page = co_await etcd::browse_changes(&context->keyspace, std::move(requester),
                                                   text_of(request, "prefix"), *before, *limit);
   co_return view_response(*context, *barrier, page);
 }
@@ -96,7 +96,7 @@ Task<api::Response> etcd_view::leases(ServerContext* context, Requester requeste
   const auto barrier = co_await await_view_barrier(context, &requester, &request);
   if (!barrier) co_return api::error_response(barrier.error());
   const auto page =
-      co_await etcd::browse_leases(context->keyspace, std::move(requester), *after, paging->limit);
+      co_await etcd::browse_leases(&context->keyspace, std::move(requester), *after, paging->limit);
   co_return view_response(*context, *barrier, page);
 }
 
@@ -109,7 +109,7 @@ Task<api::Response> etcd_view::lease(ServerContext* context, Requester requester
   const auto barrier = co_await await_view_barrier(context, &requester, &request);
   if (!barrier) co_return api::error_response(barrier.error());
   const auto found =
-      co_await etcd::browse_lease(context->keyspace, std::move(requester), *id, *paging);
+      co_await etcd::browse_lease(&context->keyspace, std::move(requester), *id, *paging);
   co_return view_response(*context, *barrier, found);
 }
 

@@ -51,7 +51,8 @@ Task<api::Response> search_view::names(ServerContext* context, Requester request
   const auto barrier = co_await await_view_barrier(context, &requester, &request);
   if (!barrier) co_return api::error_response(barrier.error());
   if (kind == "etcd") {
-    const auto found = co_await etcd::search_keys(context->keyspace, std::move(requester), *search);
+    const auto found =
+        co_await etcd::search_keys(&context->keyspace, std::move(requester), *search);
     co_return view_response(*context, *barrier, found);
   }
   AnyQuery query = [is_kv = kind == "key", search = *search, settings = context->settings,

@@ -118,7 +118,7 @@ Task<api::Response> zookeeper_view::watches(ServerContext* context, Requester re
   }
   Result<zookeeper::WatchesReport> report;
   if (!with_port.empty()) {
-    report = co_await context->zookeeper_watches->collect(
+    report = co_await context->zookeeper_watches.collect(
         std::move(with_port), {read->session, text_of(request, "prefix"), read->limit});
   }
   co_return view_response(*context, read->barrier, report);

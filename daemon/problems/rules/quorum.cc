@@ -8,8 +8,8 @@
 #include "base/core/host_port.h"
 #include "base/core/humanize.h"
 #include "daemon/command/feature_level.h"
-#include "daemon/problems/rules/rule.h"
 #include "daemon/members/setting_differences.h"
+#include "daemon/problems/rules/rule.h"
 
 namespace conclave::daemon::problems {
 namespace {

@@ -256,7 +256,7 @@ void SimServer::leadership_changed(raft::Role role, Term, const raft::NodeId&) {
   if (role == raft::Role::leader) outside_.elected(*this);
 }
 
-/// As cli/agent/process/server/consensus.cc does it for the links.
+/// As daemon/server/consensus.cc does it for the links.
 void SimServer::configuration_changed(const raft::Configuration& configuration) {
   std::vector<raft::PeerAddress> members;
   for (const auto* servers : {&configuration.servers, &configuration.outgoing}) {

@@ -78,7 +78,7 @@ class SimServer final : public raft::LogPort,
   ~SimServer() override;
 
   /// With a damaged log: as one whose disk was wiped. With data that it cannot read: the same, but
-  /// only if its cluster lives without it (cli/agent/process/server/rejoin.h); else it tries again.
+  /// only if its cluster lives without it (daemon/server/rejoin.h); else it tries again.
   void start();
   void crash();
   /// Crashes; it comes back with an empty disk and another incarnation.

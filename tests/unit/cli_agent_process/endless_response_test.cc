@@ -21,8 +21,8 @@
 #include "base/net/listener.h"
 #include "base/run/loop_thread.h"
 #include "base/run/sleep.h"
-#include "daemon/server/in_process_upstream.h"
 #include "daemon/http/forwarding.h"
+#include "daemon/server/in_process_upstream.h"
 #include "tests/unit/api_http/test_server.h"
 
 namespace conclave::cli {
@@ -192,7 +192,7 @@ struct Server {
                        nullptr, nullptr,     metrics};
   daemon::LeaderForwarder forwarder{front, main, replica, calls, 60s};
   api::Router router{api::RouterOptions{}};
-  InProcessUpstream upstream{front, router};
+  daemon::InProcessUpstream upstream{front, router};
   std::unique_ptr<api::RpcServer> rpc;
   std::unique_ptr<Listener> listener;
   std::atomic<std::size_t> writes = 0;

@@ -48,7 +48,7 @@ TEST(InProcessUpstream, answers_a_caller_on_another_loop) {
   router.add({.prefix = "/v1/hello",
               .methods = {api::Method::get},
               .handler = [](api::Request, std::string) { return text("hello"); }});
-  InProcessUpstream upstream(front, router);
+  daemon::InProcessUpstream upstream(front, router);
   std::thread serving = run_on_own_thread(front);
   std::string answer;
   caller.spawn("ask", ask(&upstream, "/v1/hello", &answer, [&] { caller.stop(); }));
@@ -65,7 +65,7 @@ TEST(InProcessUpstream, waits_for_a_parked_query) {
   router.add({.prefix = "/v1/later",
               .methods = {api::Method::get},
               .handler = [&](api::Request, std::string) { return parked(new Later(&complete)); }});
-  InProcessUpstream upstream(loop, router);
+  daemon::InProcessUpstream upstream(loop, router);
   std::string answer = "none";
   loop.spawn("ask", ask(&upstream, "/v1/later", &answer, [&] { loop.stop(); }));
   loop.post([&] {

@@ -9,5 +9,5 @@ conclave_test(
           quota_charge_test.cc request_id_test.cc
           route_permissions_test.cc routes_test.cc server_fixture.cc session_test.cc status_test.cc
           stream_test.cc txn_test.cc
-  DEPS daemon_http daemon_state daemon_store ZLIB::ZLIB)
+  DEPS daemon_http daemon_server daemon_state daemon_store ZLIB::ZLIB)
 target_compile_definitions(unit_daemon_http PRIVATE CONCLAVE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

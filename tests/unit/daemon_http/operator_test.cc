@@ -194,7 +194,13 @@ class OperatorTest : public ServerTest {
       {context().loop, context().replica, context().reader, context().hub, context().clock,
        context().metrics, context().settings, Rng(1), context().renewals},
       operations_,
-      forwarder_};
+      forwarder_,
+      context().snapshots,
+      context().security,
+      context().history,
+      context().federation,
+      context().keyspace,
+      context().zookeeper_watches};
   api::Router router_{api::RouterOptions{}};
   RouterUpstream leader_{router_};
 };

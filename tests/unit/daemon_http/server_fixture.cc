@@ -8,10 +8,19 @@
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
+#include "daemon/etcd/service/keyspace.h"
+#include "daemon/expiry/timer_kinds.h"
+#include "daemon/federation/federation.h"
 #include "daemon/http/forwarding.h"
 #include "daemon/http/routes.h"
+#include "daemon/members/history/guard.h"
+#include "daemon/replica/snapshot_service.h"
 #include "daemon/request/large_reads.h"
 #include "daemon/request/watch/hub.h"
+#include "daemon/security/security_operations.h"
+#include "daemon/server/subsystems.h"
+#include "daemon/zookeeper/server/watch_reports.h"
+#include "tests/support/idle_core.h"
 #include "tests/unit/base_run/run_timers.h"
 
 namespace conclave::daemon {
@@ -70,26 +79,22 @@ class FakeRenewals final : public SessionRenewals {
   std::vector<std::string> known;
 };
 
-class FakeCluster final : public ClusterOperations {
+class NoSecurity final : public SecurityOperations {
  public:
-  Task<RaftConfigurationView> raft_configuration() override {
-    co_return RaftConfigurationView{
-        .servers = {{.id = "id-1", .name = "n1", .address = "10.0.0.1:8300", .leader = true},
-                    {.id = "id-2", .name = "n2", .address = "10.0.0.2:8300", .voter = false}},
-        .index = 3};
-  }
-  Task<Result<void>> remove_peer(std::string, std::string, CancelToken) override {
+  Task<Result<api::SecurityReport>> security_report() override { co_return refused(); }
+  Task<Result<void>> change_security(api::SecurityChange) override { co_return refused(); }
+  Task<Result<api::NewJoinToken>> create_join_token(api::JoinTokenRequest) override {
     co_return refused();
   }
-  Task<Result<void>> transfer_leadership(std::string) override { co_return refused(); }
-  Task<Result<AutopilotReport>> autopilot_report() override { co_return refused(); }
+  Task<Result<void>> remove_join_token(std::string) override { co_return refused(); }
 
  private:
   static std::unexpected<Error> refused() { return fail(ErrorCode::failed, "not in this test"); }
 };
 
-class NoRpc final : public api::LastingRpc {
+class NoRpc final : public api::LastingRpc, public api::RpcHandlers {
  public:
+  void add(const api::RpcRow&, api::RpcHandler) override {}
   Task<Result<std::string>> call(std::string, api::RpcMethod, std::string, Nanos) override {
     co_return fail(ErrorCode::io, "there is nobody else in this test");
   }
@@ -207,12 +212,24 @@ struct ServerTest::Parts {
                     metrics, [this](std::function<void()> step) { loop.post(std::move(step)); }),
         hub(loop, reader, large_reads, metrics),
         forwarder(loop, loop, test.replica_, rpc, Nanos{0}),
+        core(idle_core(jobs, test.replica_, rpc, rpc, "n1")),
         context{
             {loop, test.replica_, reader, hub, clock, metrics, test.settings_, Rng(1), renewals},
-            cluster,
-            forwarder},
+            core.cluster,
+            forwarder,
+            snapshots,
+            security,
+            history,
+            federation,
+            keyspace,
+            zookeeper_watches},
         router(api::RouterOptions{}) {
     add_server_routes(router, context);
+    for (const auto& subsystem : subsystems) {
+      subsystem->attach(context);
+      subsystem->add_routes(router, context);
+    }
+    jobs.stop();  // No job ever runs, so no request may wait for one.
   }
 
   StreamClock clock;
@@ -222,10 +239,30 @@ struct ServerTest::Parts {
   LargeReads large_reads;
   WatchHub hub;
   FakeRenewals renewals;
-  FakeCluster cluster;
   NoRpc rpc;
   LeaderForwarder forwarder;
+  Metrics job_metrics;
+  JobRunner jobs{loop, clock, job_metrics, JobRunner::Timing::manual};
+  const ServerCore core;
+  const ServerOptions options = {};
+  Subsystems subsystems{core, options, {}};
+  SnapshotService snapshots{
+      loop,          core.snapshots, core.store, core.replica, [] { return raft::Configuration(); },
+      {core.node_id}};
+  NoSecurity security;
+  MembershipParts membership{jobs, rpc, core.replica, core.raft, reader, {}, {}};
+  HistoryGuard history{membership, nullptr};
+  Federation federation{{.jobs = jobs,
+                         .replica = core.replica,
+                         .reader = reader,
+                         .options = {.datacenter = core.datacenter},
+                         .cluster = [] { return ClusterIdentity(); },
+                         .has_acl = [] { return false; }}};
+  zookeeper::WatchReports zookeeper_watches{loop, rpc, rpc, core.node_name};
+  etcd::ServerStatus etcd_status{.member_id = 1, .quota_bytes = 0};
+  LeaseExpiry etcd_leases{{jobs, core.replica, reader}};
   ServerContext context;
+  etcd::Keyspace keyspace{context, large_reads, {options.etcd, etcd_status, etcd_leases}};
   api::Router router;
 };
 
@@ -233,6 +270,9 @@ ServerTest::ServerTest() : settings_(std::make_shared<ServerSettings>()) {
   settings_->node_name = "n1";
   initialise_state(rows_);
   parts_ = std::make_unique<Parts>(*this);
+  // Tests count only the reads of their requests.
+  replica_.asked.clear();
+  most_read_ = {};
   hub_ = &parts_->hub;
   Register node;
   node.node = {.node = "n1", .address = "10.0.0.1", .datacenter = "dc1"};

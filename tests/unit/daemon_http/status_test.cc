@@ -19,6 +19,12 @@ TEST_F(StatusTest, peers_are_addresses) {
   EXPECT_EQ(refusal(get("/v1/status/peers")), R"(200 ["10.0.0.1:8300","10.0.0.2:8300"])");
 }
 
+TEST_F(StatusTest, the_handler_of_a_subsystem_reaches_its_subsystem) {
+  const Answer answer = get("/v1/operator/recent-metrics");
+  EXPECT_EQ(answer.status, 200);
+  EXPECT_TRUE(answer.body.contains("there is nobody else in this test")) << answer.body;
+}
+
 TEST_F(StatusTest, another_datacenter_is_a_500) {
   for (const char* target : {"status/leader", "status/peers", "operator/raft/configuration"}) {
     EXPECT_EQ(refusal(get(std::string("/v1/") + target + "?dc=x")), "500 No path to datacenter");

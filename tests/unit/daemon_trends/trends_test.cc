@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 
+#include "tests/support/idle_core.h"
 #include "tests/unit/daemon_expiry/fake_replica.h"
 
 namespace conclave::daemon {
@@ -22,7 +23,7 @@ class TrendsTest : public testing::Test, public Clock, public api::Rpc {
     Node(TrendsTest& test, std::string name)
         : replica(test.loop),
           jobs(test.loop, test, metrics),
-          trends(jobs, replica, test, *this, name) {}
+          core(idle_core(jobs, replica, test, *this, std::move(name))) {}
     void add(const api::RpcRow&, api::RpcHandler added) override { handler = std::move(added); }
 
     api::RpcHandler handler;  ///< Empty: release 0.2.0.
@@ -31,7 +32,8 @@ class TrendsTest : public testing::Test, public Clock, public api::Rpc {
     Histogram& commits = metrics.histogram("consul.raft.commitTime", "");
     FakeReplica replica;
     JobRunner jobs;
-    Trends trends;
+    const ServerCore core;
+    Trends trends{core};
   };
 
   TrendsTest() {

@@ -1,4 +1,4 @@
-// A server that is also an agent: the copy of the state, and fronts that read it.
+// Joins a server (daemon/server) with the configuration, with DNS and with its own agent.
 
 #include <algorithm>
 #include <chrono>
@@ -6,38 +6,36 @@
 #include <utility>
 
 #include "api/codec/writer.h"
-#include "api/rpc/forwarded.h"
 #include "base/core/assert.h"
+#include "base/core/host_port.h"
+#include "base/core/thresholds.h"
+#include "base/net/tls/certificates.h"
 #include "base/run/log.h"
 #include "base/run/loop_thread.h"
 #include "base/run/metrics/process_usage.h"
 #include "base/run/random.h"
 #include "base/run/run_on.h"
-#include "base/run/run_together.h"
 #include "base/run/sharing/resource_limits.h"
-#include "base/run/stall_meter.h"
 #include "cli/agent/process/agent_part.h"
+#include "cli/agent/process/client_part.h"
+#include "cli/agent/process/data_dir.h"
 #include "cli/agent/process/dns_part.h"
+#include "cli/agent/process/process_facts.h"
 #include "cli/agent/process/role.h"
+#include "cli/agent/process/security/certificate_renewer.h"
 #include "cli/agent/process/server/agentless_part.h"
-#include "daemon/server/front.h"
-#include "daemon/server/server.h"
-#include "cli/agent/process/server/server_problems.h"
-#include "cli/agent/process/server/zookeeper_part.h"
 #include "cli/agent/process/watches.h"
-#include "daemon/clients/directory.h"
+#include "cli/offline/node_security.h"
 #include "daemon/dns/store_directory.h"
 #include "daemon/request/key_quotas.h"
-#include "daemon/request/large_reads.h"
 #include "daemon/security/admin_token_keeper.h"
 #include "daemon/security/certification.h"
-#include "daemon/zookeeper/service/unpermitted.h"
+#include "daemon/server/front.h"
+#include "daemon/server/server.h"
 
 namespace conclave::cli {
 namespace {
 
-/// ZooKeeper's clients resume elsewhere, so only their writes under way are waited for.
-constexpr Nanos zookeeper_drain_max = std::chrono::seconds(1);
 constexpr Nanos quota_recount_period = std::chrono::seconds(1);
 /// Recounting takes at most a twentieth of the main loop's time.
 constexpr int quota_rest_per_work = 20;
@@ -70,14 +68,109 @@ std::string admin_endpoint_json(const AgentConfig& config) {
   return api::to_json(endpoint);
 }
 
-Task<bool> stop_front(Front* front, Nanos grace) {
-  co_await front->stop(grace);
-  co_return true;
+daemon::agentless::LeaderOptions check_leader_options(const AgentConfig& config) {
+  return {.services = config.requests.agentless_services,
+          .external_checks = config.requests.external_checks,
+          .update_interval = config.local.check_update_interval,
+          .output_bytes_max = config.local.output_bytes_max,
+          .discards_output = config.local.discard_check_output};
+}
+
+daemon::MembershipOptions server_membership_options(const AgentConfig& config,
+                                                    const Identity& identity, Loop& main) {
+  daemon::MembershipOptions options;
+  daemon::NodeInfo& card = options.card;
+  card = node_info(config, identity);
+  card.expect = static_cast<std::uint64_t>(config.bootstrap_expect);
+  options.look_up = server_lookup(config, main);
+  const bool joins = !config.start_join.empty() || !config.retry_join.empty() || options.look_up;
+  options.bootstraps_if_first = config.dev && joins;
+  card.bootstrap = config.bootstrap && !options.bootstraps_if_first;
+  options.bootstrap_expect = card.bootstrap ? 1 : card.expect;
+  options.allows_split_brain = config.allow_split_brain;
+  options.has_backups = !config.backup.destination.empty();
+  options.start_join = config.start_join;
+  options.retry_join = config.retry_join;
+  options.retry_interval = config.retry_interval;
+  options.retry_max = config.retry_max;
+  options.rejoin_after_leave = config.rejoin_after_leave;
+  options.autopilot = config.autopilot;
+  options.upkeep.reap_after = std::min(config.reconnect_timeout, thresholds.member_retention);
+  options.leases.ttl = config.node_lease_ttl;
+  options.leases.is_fixed = config.is_node_lease_ttl_set;
+  options.domain = domain_of(config);
+  options.certifies_agents = config.auto_encrypt.allow_tls;
+  options.access.enabled = config.acl.enabled;
+  const auto first = config.acl.tokens.find(agent::TokenUse::initial_management);
+  if (first != config.acl.tokens.end()) options.access.initial_management = first->second;
+  return options;
+}
+
+daemon::ZkAdvertise zookeeper_addresses(const AgentConfig& config, const Identity& identity) {
+  const auto address_of = [&](std::int64_t port) {
+    if (port <= 0) return std::string();
+    return join_host_port(advertised_among(config.zookeeper_addresses, identity), port);
+  };
+  const Ports& ports = config.ports;
+  if (!config.zookeeper.requires_tls)
+    return {identity.node_id, address_of(ports.zookeeper), address_of(ports.zookeeper_tls)};
+  return {identity.node_id, "",
+          address_of(ports.zookeeper_tls > 0 ? ports.zookeeper_tls : ports.zookeeper)};
+}
+
+std::optional<std::string> name_in_certificate(const std::string& data_dir) {
+  const auto credentials = load_node_credentials(data_dir).value_or(NodeCredentials{});
+  if (credentials.certificate.empty()) return std::nullopt;
+  const auto node = read_certificate(credentials.certificate).value_or(CertificateFacts{}).node;
+  return node ? std::optional(node->name) : std::nullopt;
+}
+
+daemon::ReloadableOptions reloadable_options(const AgentConfig& config) {
+  return {.acl = grant_settings(config.acl),
+          .backup = config.backup,
+          .checks = check_leader_options(config),
+          .shared_settings = config.shared_settings,
+          .unused_client_cas = config.unused_client_cas,
+          .etcd_needs_certificates = config.ports.etcd > 0 && config.etcd_tls.verify};
+}
+
+daemon::ServerOptions server_options(const RoleParts& parts) {
+  const AgentConfig& config = parts.config;
+  const Identity& identity = parts.identity;
+  return {
+      .node_id = identity.node_id,
+      .node_name = config.node_name,
+      .datacenter = config.datacenter,
+      .data_dir = identity.data_dir,
+      .rpc_address = join_host_port(identity.address, config.ports.server),
+      .node_meta = config.node_meta,
+      .bootstrap = config.bootstrap,
+      .read_replica = config.read_replica,
+      .encrypt = config.encrypt,
+      .keyring_path = keyring_path(config),
+      .certificates = parts.tls.nodes(),
+      .listener = listener_limits(config),
+      .store = store_options(config, identity),
+      .log_segment_bytes = static_cast<std::uint64_t>(config.log_segment_bytes),
+      .raft = raft_options(config),
+      .replica = config.replica,
+      .large_reads = large_read_options(config, identity),
+      .membership = server_membership_options(config, identity, parts.main),
+      .federation = federation_options(config, identity, parts.main, parts.ports.wan.has_value()),
+      .etcd = etcd_options(config, identity),
+      .zookeeper = zookeeper_addresses(config, identity),
+      .verification_interval = config.verification_interval,
+      .auto_defrag = config.auto_defrag,
+      .reloadable = reloadable_options(config),
+      .join_addresses = [config] { return join_addresses_now(config).addresses; },
+      .certified_name = std::bind_front(name_in_certificate, identity.data_dir),
+      .add_process_facts = ProcessFacts(config, parts.tls),
+      .give_up = parts.give_up};
 }
 
 class ServerRole final : public Role {
  public:
-  ServerRole(RoleParts parts, std::unique_ptr<ServerPart> server);
+  ServerRole(RoleParts parts, std::unique_ptr<daemon::Server> server);
   ~ServerRole() override {
     if (front_threads_ > 0) discard_work(main_);
   }
@@ -85,29 +178,23 @@ class ServerRole final : public Role {
   ServerRole& operator=(const ServerRole&) = delete;
 
   agent::Cluster& cluster() override { return *server_; }
-  std::string cluster_id() const override { return server_->cluster_id(); }
-  api::Upstream& upstream() override { return fronts_.front()->upstream(); }
+  std::string cluster_id() const override { return server_->core().cluster_id(); }
+  api::Upstream& upstream() override { return fronts_->upstream(); }
   void connect(AgentPart& agent) override;
   Result<void> start() override;
   std::vector<Loop*> loops() override;
   void serve(std::vector<HttpSocket> sockets) override;
-  void add(std::vector<HttpSocket> sockets) override;
+  void add(std::vector<HttpSocket> sockets) override { fronts_->serve(std::move(sockets)); }
   void reconfigure(const AgentConfig& config) override;
   Task<void> stop_fronts(Nanos grace) override;
   void stop() override { server_->stop(); }
   void join() override;
-  void close() override {
-    problems_->stop();
-    server_->close();
-  }
+  void close() override { server_->close(); }
 
  private:
-  void build_fronts(RoleParts& parts);
-  void build_zookeeper_port(const RoleParts& parts);
   Task<JobResult> recount_quotas();
   /// What holds for all fronts.
   std::shared_ptr<const daemon::ServerSettings> settings_of(const AgentConfig& config);
-  void set_zone(const AgentConfig& config);
   std::function<std::string()> dns_token() const {
     return [tokens = &tokens_] { return tokens->secret_for(agent::TokenUse::dns); };
   }
@@ -118,27 +205,24 @@ class ServerRole final : public Role {
   const agent::OwnTokens& tokens_;
   const std::int64_t front_threads_;
   const daemon::agentless::LeaderOptions agentless_;  ///< A reload does not change the switches.
-  std::unique_ptr<ServerPart> server_;
+  std::unique_ptr<daemon::Server> server_;
+  ClusterPorts ports_;  ///< start() hands them to the server.
+  const TextList security_conflicts_;
+  CertificateRenewer renewer_;
   const std::unique_ptr<daemon::Reader> reader_;  ///< Main's.
-  daemon::ChangeRelay changes_{main_};
-  daemon::LargeReads large_reads_;
-  daemon::ClientDirectory clients_;
   Loop dns_loop_{"dns"};
   const std::unique_ptr<daemon::Reader> dns_reader_;  ///< nullptr if main reads for DNS.
   daemon::StoreDirectory dns_directory_;
   DnsPart dns_;
   agent::EventCutoff event_cutoff_;
-  std::vector<std::unique_ptr<Front>> fronts_;
+  std::optional<daemon::Fronts> fronts_;                             ///< The constructor sets it.
   std::vector<std::unique_ptr<agent::ClusterRegistry>> registries_;  ///< One for each front.
-  std::optional<daemon::zookeeper::PortGroup> zookeeper_port_;
-  std::shared_ptr<const ListenerTls> issued_tls_;
-  std::optional<ServerProblems> problems_;
   std::shared_ptr<daemon::KeyQuotas> quotas_;  ///< nullptr if none are configured. Main thread.
   Job& quota_job_;
   daemon::AdminTokenKeeper admin_token_;
 };
 
-ServerRole::ServerRole(RoleParts parts, std::unique_ptr<ServerPart> server)
+ServerRole::ServerRole(RoleParts parts, std::unique_ptr<daemon::Server> server)
     : node_name_(parts.config.node_name),
       main_(parts.main),
       metrics_(parts.metrics),
@@ -146,11 +230,14 @@ ServerRole::ServerRole(RoleParts parts, std::unique_ptr<ServerPart> server)
       front_threads_(front_threads_of(parts.config)),
       agentless_(check_leader_options(parts.config)),
       server_(std::move(server)),
-      reader_(server_->store().make_reader()),
-      large_reads_(large_read_options(parts.config, parts.identity), parts.metrics),
-      clients_(parts.jobs, server_->membership(), server_->rpc(), server_->rpc_server(),
-               parts.identity.node_id, node_name_),
-      dns_reader_(front_threads_ > 0 ? server_->store().make_thread_reader() : nullptr),
+      ports_(std::move(parts.ports)),
+      security_conflicts_(parts.config.against_cluster),
+      renewer_(parts.jobs, parts.tls, parts.identity, node_name_,
+               [this](const std::string&, daemon::SecurityCall call) {
+                 return server_->report_security(std::move(call));
+               }),
+      reader_(server_->core().store.make_reader()),
+      dns_reader_(front_threads_ > 0 ? server_->core().store.make_thread_reader() : nullptr),
       dns_directory_(dns_reader_ ? dns_loop_ : main_, dns_loop_, parts.clock, server_->replica(),
                      dns_reader_ ? *dns_reader_ : *reader_, node_name_, Rng(random_u64())),
       dns_(parts.config, std::move(parts.dns_sockets), dns_loop_, dns_directory_, {}, parts.clock,
@@ -162,16 +249,27 @@ ServerRole::ServerRole(RoleParts parts, std::unique_ptr<ServerPart> server)
           {.name = "key_quotas", .run = [this](JobRun) { return recount_quotas(); }})),
       admin_token_(server_->membership().parts(), parts.identity.data_dir,
                    admin_endpoint_json(parts.config)) {
-  issued_tls_ = parts.tls.issued();
-  build_fronts(parts);
-  build_zookeeper_port(parts);
-  set_zone(parts.config);
-}
-
-void ServerRole::set_zone(const AgentConfig& config) {
-  daemon::ServerWide& wide = *fronts_.front()->context().wide;
-  const std::lock_guard lock(wide.mutex);
-  wide.zone = config.local.locality.zone;
+  const AgentConfig& config = parts.config;
+  server_->on_security_news([this](std::uint64_t number) { renewer_.heard("", number); });
+  const auto settings = settings_of(config);
+  dns_directory_.permit(settings, dns_token());
+  daemon::FrontOptions options{
+      .tokens = tokens_,
+      .event_cutoff = event_cutoff_,
+      .threads = front_threads_,
+      .etcd_requires_tls = config.etcd_requires_tls,
+      .has_grpc_port = has_grpc_port(config),
+      .host_names = config.http_host_names,
+      .issued_tls = parts.tls.issued(),
+      .zookeeper = {.options = config.zookeeper,
+                    .port = config.ports.zookeeper,
+                    .tls_port = config.ports.zookeeper_tls,
+                    .kerberos = {config.zookeeper.kerberos,
+                                 parts.identity.data_dir + "/kerberos.rcache"}},
+      .reloadable = {settings, std::move(parts.routes), http_limits(config), config.dns}};
+  fronts_.emplace(*server_, std::move(options));
+  fronts_->set_zone(config.local.locality.zone);
+  dns_directory_.ask_elsewhere_through(fronts_->upstream());
 }
 
 Task<JobResult> ServerRole::recount_quotas() {
@@ -181,90 +279,6 @@ Task<JobResult> ServerRole::recount_quotas() {
   daemon::show_quota_usage(metrics_, quotas.get());
   if (quotas == nullptr) co_return when_woken;
   co_return std::max(quota_recount_period, worked * quota_rest_per_work);
-}
-
-void ServerRole::build_fronts(RoleParts& parts) {
-  const AgentConfig& config = parts.config;
-  const FrontShared shared{parts.main,
-                           server_->store(),
-                           changes_,
-                           large_reads_,
-                           server_->replica(),
-                           server_->leases(),
-                           server_->membership(),
-                           server_->rpc(),
-                           parts.clock,
-                           parts.metrics,
-                           server_->snapshots(),
-                           server_->keyring_changes(),
-                           server_->security_operations(),
-                           settings_of(config),
-                           std::move(parts.routes),
-                           http_limits(config),
-                           config.etcd_requires_tls,
-                           has_grpc_port(config),
-                           config.dns,
-                           config.replica.rpc_hold_timeout,
-                           parts.tokens,
-                           event_cutoff_,
-                           server_->seal(),
-                           server_->federation(),
-                           server_->etcd().shared(),
-                           server_->zookeeper_watches(),
-                           server_->backups(),
-                           server_->verifier(),
-                           server_->trends(),
-                           server_->shrinker(),
-                           server_->membership().history(),
-                           config.http_host_names,
-                           server_->rpc_server(),
-                           server_->forwarded_writes()};
-  dns_directory_.permit(shared.settings, dns_token());
-  if (front_threads_ == 0) fronts_.push_back(std::make_unique<Front>(&main_, "main", shared));
-  for (std::int64_t n = 0; n < front_threads_; ++n) {
-    fronts_.push_back(std::make_unique<Front>(nullptr, "front" + std::to_string(n), shared));
-    if (n > 0) fronts_.front()->share_connections_with(*fronts_.back());
-    StallMeter::of(main_).watch(fronts_.back()->loop());
-  }
-  metrics_.gauge("conclave.front_threads", "Threads that serve clients; 0 = the main thread does")
-      .set(static_cast<double>(front_threads_));
-  for (const auto& front : fronts_) {
-    front->context().clients = &clients_;
-    clients_.local().add_loop(front->loop());
-  }
-  Front& first = *fronts_.front();
-  clients_.find_unpermitted_with([front = &first.context()] {
-    return run_on(front->loop, daemon::zookeeper::find_unpermitted_clients(front));
-  });
-  problems_.emplace(parts, *server_, first.context());
-  for (const auto& front : fronts_) front->context().problems = &problems_->monitor();
-  dns_directory_.ask_elsewhere_through(first.upstream());
-  daemon::Federation& federation = server_->federation();
-  federation.links().serve_with(std::bind_front(&InProcessUpstream::call_until, &first.upstream()));
-  federation.parts().replication_token = [tokens = &tokens_] {
-    return tokens->secret_for(agent::TokenUse::replication);
-  };
-  server_->rpc_server().add_lasting(api::http_rpc, first.forwarded_handler(main_, shared));
-}
-
-void ServerRole::build_zookeeper_port(const RoleParts& parts) {
-  const daemon::ZkAdvertise addresses = zookeeper_addresses(parts.config, parts.identity);
-  if (!addresses.has_port()) return;
-  std::vector<daemon::AccessContext*> contexts;
-  contexts.reserve(fronts_.size());
-  for (const auto& front : fronts_) {
-    front->context().zookeeper_port = addresses;
-    contexts.push_back(&front->context());
-  }
-  daemon::zookeeper::PortSetting setting =
-      zookeeper_setting(parts.config, parts.identity, server_->raft_control(), server_->replica());
-  if (!setting.options.requires_tls) setting.optional_tls = issued_tls_.get();
-  daemon::zookeeper::add_keytab_job(parts.jobs, setting.kerberos);
-  zookeeper_port_.emplace(
-      daemon::zookeeper::PortGroup::Parts{main_, changes_, server_->zookeeper_timers(),
-                                          large_reads_},
-      std::move(setting), contexts);
-  server_->zookeeper_watches().attach(*zookeeper_port_);
 }
 
 std::shared_ptr<const daemon::ServerSettings> ServerRole::settings_of(const AgentConfig& config) {
@@ -286,20 +300,20 @@ std::shared_ptr<const daemon::ServerSettings> ServerRole::settings_of(const Agen
 }
 
 void ServerRole::connect(AgentPart& agent) {
-  server_->security().connect([at = &agent] { return run_on(at->loop(), at->follow_cluster()); });
-  agent.on_sync_problem(
-      [this](const std::string& why) { server_->security().set_sync_problem(why); });
-  for (const auto& front : fronts_) {
+  renewer_.connect([at = &agent] { return run_on(at->loop(), at->follow_cluster()); });
+  agent.on_sync_problem([this](const std::string& why) { renewer_.set_sync_problem(why); });
+  for (const auto& front : *fronts_) {
     registries_.push_back(make_cluster_registry(front->context(), server_->heartbeats()));
     agent.add_routes(front->router(), registries_.back().get());
   }
   if (registries_.front()->is_on()) agent.yield_services_to(*registries_.front());
   connect_probes(server_->check_leader(), server_->membership().parts(), agent);
-  server_->replica().before_changes(std::bind_front(&daemon::ChangeRelay::append, &changes_));
+  server_->replica().before_changes(
+      std::bind_front(&daemon::ChangeRelay::append, &server_->changes()));
   server_->replica().on_changes([this](const std::shared_ptr<const daemon::ChangeSet>& changes) {
     // First: who is told of a change over HTTP may ask DNS next.
     if (dns_.is_on()) dns_directory_.publish(changes);
-    changes_.release();
+    server_->changes().release();
   });
   server_->replica().on_changes(
       [at = &agent](const std::shared_ptr<const daemon::ChangeSet>& changes) {
@@ -314,39 +328,23 @@ void ServerRole::connect(AgentPart& agent) {
 }
 
 Result<void> ServerRole::start() {
-  if (auto started = server_->start(); !started) {
-    server_->stop();
-    return started;
-  }
-  return {};
+  server_->start(std::move(ports_.sockets), std::move(ports_.wan));
+  Result<void> started = renewer_.start(security_conflicts_);
+  if (started) started = server_->enter_cluster();
+  if (!started) server_->stop();
+  return started;
 }
 
 void ServerRole::serve(std::vector<HttpSocket> sockets) {
   if (front_threads_ > 0) log_info("agent", "Serving clients on {} threads", front_threads_);
-  for (const auto& front : fronts_) front->start();
-  if (zookeeper_port_) zookeeper_port_->start();
+  fronts_->start();
   add(std::move(sockets));
   dns_.start();
 }
 
-void ServerRole::add(std::vector<HttpSocket> sockets) {
-  std::vector<HttpSocket> others;
-  for (HttpSocket& socket : sockets) {
-    const bool is_client_port =
-        socket.protocol == Protocol::etcd || socket.protocol == Protocol::zookeeper;
-    if (socket.tls == nullptr && is_client_port) socket.tls = issued_tls_;
-    if (socket.protocol == Protocol::zookeeper) {
-      zookeeper_port_->serve(socket.descriptor, std::move(socket.tls));
-    } else {
-      others.push_back(std::move(socket));
-    }
-  }
-  fronts_.front()->serve(std::move(others));
-}
-
 std::vector<Loop*> ServerRole::loops() {
   std::vector<Loop*> loops = dns_.loops();
-  for (const auto& front : fronts_) loops.push_back(&front->loop());
+  for (const auto& front : *fronts_) loops.push_back(&front->loop());
   return loops;
 }
 
@@ -356,43 +354,32 @@ void ServerRole::reconfigure(const AgentConfig& config) {
   const auto options = router_options(config);
   CONCLAVE_ASSERT_WHY(options.has_value(), "the router options were already validated");
   dns_.reconfigure(config.dns);
-  set_zone(config);
+  fronts_->set_zone(config.local.locality.zone);
   dns_directory_.permit(settings, dns_token());
-  for (const auto& front : fronts_)
-    front->reconfigure(settings, *options, http_limits(config), config.dns);
-  if (zookeeper_port_) zookeeper_port_->reconfigure();
+  fronts_->reconfigure({settings, *options, http_limits(config), config.dns});
   main_.post([this, config] {
-    problems_->reconfigure(config);
-    server_->reconfigure(config.acl);
+    server_->reconfigure(reloadable_options(config));
     admin_token_.set_endpoint(admin_endpoint_json(config));
-    server_->backups().configure(config.backup);
-    server_->check_leader().reconfigure(check_leader_options(config));
   });
 }
 
 Task<void> ServerRole::stop_fronts(Nanos grace) {
   co_await server_->hand_over();
   co_await dns_.stop();
-  if (zookeeper_port_) co_await zookeeper_port_->stop(std::min(grace, zookeeper_drain_max));
-  std::vector<Task<bool>> stops;
-  stops.reserve(fronts_.size());
-  for (const auto& front : fronts_) stops.push_back(stop_front(front.get(), grace));
-  co_await run_together(&main_, "stop a front", std::move(stops));
+  co_await fronts_->stop(grace);
   co_await server_->settle(grace);
 }
 
 void ServerRole::join() {
   dns_.join();
-  for (const auto& front : fronts_) front->join();
-  large_reads_.stop();
+  fronts_->join();
 }
 
 }  // namespace
 
 Result<std::unique_ptr<Role>> make_server_role(RoleParts parts) {
-  CONCLAVE_TRY_ASSIGN(auto server,
-                      ServerPart::open(parts.config, parts.identity, std::move(parts.ports),
-                                       parts.jobs, parts.tls, parts.give_up));
+  CONCLAVE_TRY(check_no_unfinished_rebuild(parts.identity.data_dir));
+  CONCLAVE_TRY_ASSIGN(auto server, daemon::Server::open(server_options(parts), parts.jobs));
   return std::make_unique<ServerRole>(std::move(parts), std::move(server));
 }
 

@@ -1,0 +1,81 @@
+#pragma once
+
+/// All that a server is told by the process around it. cli/agent/process fills it in from the
+/// configuration.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/etcd/options.h"
+#include "api/model/backup.h"
+#include "base/net/listener.h"
+#include "base/net/tls/node_tls.h"
+#include "daemon/agentless/check_leader.h"
+#include "daemon/command/zookeeper_commands.h"
+#include "daemon/federation/parts.h"
+#include "daemon/members/options.h"
+#include "daemon/problems/node_facts.h"
+#include "daemon/replica/options.h"
+#include "daemon/request/authorization/grants.h"
+#include "daemon/request/large_reads.h"
+#include "daemon/store/store.h"
+#include "raft/core/options.h"
+
+namespace conclave::daemon {
+
+/// The options that a reload of the configuration replaces.
+struct ReloadableOptions {
+  GrantSettings acl;           ///< Its datacenter is unset.
+  api::BackupSchedule backup;  ///< It has no destination if the configuration has no schedule.
+  agentless::LeaderOptions checks;
+  // Only `doctor` reads these three (problems::NodeFacts).
+  std::map<std::string, std::string> shared_settings;
+  std::vector<std::string> unused_client_cas;
+  bool etcd_needs_certificates = false;
+};
+
+struct ServerOptions {
+  std::string node_id;
+  std::string node_name;
+  std::string datacenter;
+  std::string data_dir;
+  std::string rpc_address;  ///< Other nodes reach this server at this "ip:port".
+  std::map<std::string, std::string> node_meta;
+  bool bootstrap = false;
+  bool read_replica = false;
+
+  std::string encrypt;       ///< The decoded key; "" = none.
+  std::string keyring_path;  ///< "" = the keyring is not stored.
+  std::shared_ptr<NodeCertificates> certificates;
+  ListenerLimits listener;
+
+  StoreOptions store;
+  std::uint64_t log_segment_bytes = 0;
+  raft::Options raft;
+  ReplicaOptions replica;
+  LargeReadOptions large_reads;
+  MembershipOptions membership;  ///< The server adds what its data directory says.
+  FederationOptions federation;
+  api::etcd::Options etcd;
+  ZkAdvertise zookeeper;
+  Nanos verification_interval{};  ///< Zero = only on request.
+  bool auto_defrag = true;
+  ReloadableOptions reloadable;
+
+  /// Returns the join lists as "host:port". It blocks, so only a server that must replace its data
+  /// calls it, before its loop runs.
+  std::function<std::vector<std::string>()> join_addresses;
+  /// Returns the node name in the certificate that the cluster has issued, if there is one.
+  std::function<std::optional<std::string>()> certified_name;
+  /// Adds the facts for `doctor` that only the process knows.
+  std::function<void(problems::NodeFacts&)> add_process_facts;
+  /// Ends the process with this error.
+  std::function<void(const std::string&)> give_up;
+};
+
+}  // namespace conclave::daemon

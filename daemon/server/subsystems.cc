@@ -1,0 +1,39 @@
+#include "daemon/server/subsystems.h"
+
+#include "daemon/backup/backups.h"
+#include "daemon/clients/directory.h"
+#include "daemon/server/rejoin.h"
+#include "daemon/space/file_shrinker.h"
+#include "daemon/space/keyspace_meter.h"
+#include "daemon/trends/trends.h"
+#include "daemon/verification/verifier.h"
+
+namespace conclave::daemon {
+namespace {
+
+Task<Result<void>> refuse_defragment() {
+  co_return fail(ErrorCode::failed, "this server cannot defragment its state");
+}
+
+}  // namespace
+
+// The jobs of the subsystems begin in this order, and end in reverse order.
+Subsystems::Subsystems(const ServerCore& core, const ServerOptions& options,
+                       problems::FactSources facts)
+    : defragment(refuse_defragment) {
+  add<Verifier>(core, options.verification_interval,
+                quarantine_by(options.data_dir, options.give_up));
+  add<Backups>(core, options.reloadable.backup);
+  add<Trends>(core);
+  auto* const shrinker = add<FileShrinker>(core, options.auto_defrag);
+  defragment = [shrinker] { return shrinker->shrink_here(); };
+  add<KeyspaceMeter>(core);
+  add<ClientDirectory>(core);
+  add<problems::Examiner>(core, std::move(facts));
+}
+
+Subsystems::~Subsystems() {
+  while (!list_.empty()) list_.pop_back();
+}
+
+}  // namespace conclave::daemon
