@@ -16,6 +16,7 @@
 #include "base/core/result.h"
 #include "base/run/cancel_token.h"
 #include "base/run/loop.h"
+#include "base/run/sharing/flow.h"
 
 namespace conclave {
 class ClientConnection;  ///< base/run/sharing/client_connection.h
@@ -68,6 +69,7 @@ struct Request {
   CancelToken cancellation = {};
   /// For use on the connection's loop; nullptr for a forwarded request.
   std::shared_ptr<ClientConnection> connection = nullptr;
+  Flow flow = {};  ///< A server's router sets it when it admits the request.
 
   /// Value of the first parameter of that name; nullopt when absent, "" when it has no value.
   std::optional<std::string_view> parameter(std::string_view name) const;

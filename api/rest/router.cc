@@ -200,23 +200,26 @@ Router::Match Router::find(std::string_view path, Method method) const {
 }
 
 Task<Response> Router::handle(Request request) {
-  if (admission_.admits_all()) return dispatch(std::move(request));
-  const std::string endpoint = audited_path(request.path);
-  const Call call = call_of(request, endpoint);
-  auto [refusal, audit] = admit_ ? admit_(request, call) : admission_.admit(call);
-  request.audit = audit.entry();
+  const RouteRow& row = route_of(request);
+  if (!begin_ && admission_.admits_all()) return dispatch(std::move(request), row);
+  std::string endpoint;
+  const auto describe = [&] {
+    endpoint = audited_path(request.path);
+    return call_of(request, endpoint);
+  };
+  auto [refusal, audit] = begin_ ? begin_(request, row, describe) : admission_.admit(describe());
+  if (audit.entry() != nullptr) request.audit = audit.entry();
   Task<Response> work =
-      refusal ? answer(refusal_response(*refusal), {}) : dispatch(std::move(request));
+      refusal ? answer(refusal_response(*refusal), {}) : dispatch(std::move(request), row);
   if (audit.entry() == nullptr) return work;
   return audited(std::move(audit), std::move(work));
 }
 
-Task<Response> Router::dispatch(Request request) {
+Task<Response> Router::dispatch(Request request, const RouteRow& row) {
   Form form;
   form.pretty = options_.pretty_always || request.has_parameter("pretty");
   form.gzip = accepts_gzip(request.header("accept-encoding"));
   const Match match = find(request.path, request.method);
-  const RouteRow& row = route_of(request);
   if (auto early = answer_early(request, match, row)) return answer(std::move(*early), form);
   if (auto read = read_switches(request, row); !read)
     return answer(error_response(read.error()), form);
@@ -228,7 +231,7 @@ Task<Response> Router::dispatch(Request request) {
 }
 
 Task<Response> Router::answer(Response response, Form form) {
-  admission_.note_request(co_await boost::asio::this_coro::executor);
+  if (!begin_) admission_.note_request(co_await boost::asio::this_coro::executor);
   finish(response, form);
   co_return response;
 }
@@ -236,7 +239,7 @@ Task<Response> Router::answer(Response response, Form form) {
 Task<Response> Router::run(Task<Response> work, Loop* loop, Form form) {
   Response response;
   const Executor here = co_await boost::asio::this_coro::executor;
-  admission_.note_request(here);
+  if (!begin_) admission_.note_request(here);
   if (loop == nullptr || loop->executor() == here) {
     response = co_await std::move(work);
   } else {

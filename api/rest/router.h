@@ -77,12 +77,10 @@ class Router final : public HttpServer::Handler {
   explicit Router(RouterOptions options);
   /// Replaces the options; they apply to requests under way too. Requires: as above. Loop thread.
   void reconfigure(RouterOptions options);
-  /// On a server, requests pass the admission that all ports of the loop share. `admit` calls it.
-  using Admit = std::function<Admitted(const Request& request, const Call& call)>;
-  void admit_through(const Admission& shared, Admit admit) {
-    admission_ = shared;
-    admit_ = std::move(admit);
-  }
+  /// On a server, requests begin as on its other ports, and not with this router's own admission.
+  using Begin = std::function<Admitted(Request& request, const RouteRow& row,
+                                       const std::function<Call()>& describe)>;
+  void begin_requests_with(Begin begin) { begin_ = std::move(begin); }
   /// Several routes may share a pattern; they then share the Allow header.
   void add(Route route);
 
@@ -111,7 +109,7 @@ class Router final : public HttpServer::Handler {
   };
   Match find(std::string_view path, Method method) const;
   /// handle() after admission.
-  Task<Response> dispatch(Request request);
+  Task<Response> dispatch(Request request, const RouteRow& row);
   /// The answer if no handler is needed: unknown path, wrong method, blocked endpoint, ...
   std::optional<Response> answer_early(const Request& request, const Match& match,
                                        const RouteRow& row) const;
@@ -125,7 +123,7 @@ class Router final : public HttpServer::Handler {
   bool may_write(const Request& request) const;
 
   Admission admission_;
-  Admit admit_;
+  Begin begin_;
   RouterOptions options_;
   std::vector<Route> routes_;
   RouteIndex index_;

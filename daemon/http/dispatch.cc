@@ -11,7 +11,6 @@
 #include <utility>
 
 #include "api/http/held_upload.h"
-#include "api/rest/audited.h"
 #include "api/rest/respond.h"
 #include "api/zookeeper/import.h"
 #include "base/core/assert.h"
@@ -172,8 +171,6 @@ api::HandlerFunction local_handler_of(const std::shared_ptr<const Binding>& endp
     Requester requester = requester_of(request, *at->settings);
     if (row.permission == none) requester.token.clear();
     if (row.scope == Scope::here) requester.datacenter.clear();
-    requester.flow =
-        flow_of(*at, requester, request.connection.get(), api::keeps_alive(request, row));
     return handle_and_time(bound.get(), at, std::move(requester), std::move(request),
                            std::move(rest));
   };

@@ -105,7 +105,8 @@ Requester requester_of(const api::Request& request, const ServerSettings& settin
                                       : !request.header(api::translate_header).empty(),
           .reads_mirror = !request.header(mirror_header).empty(),
           .audit = request.audit,
-          .cancellation = request.cancellation};
+          .cancellation = request.cancellation,
+          .flow = request.flow};
 }
 
 Result<void> check_scope(const AccessContext& context, const Requester& requester,

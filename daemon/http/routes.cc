@@ -1,5 +1,6 @@
 #include "daemon/http/routes.h"
 
+#include "api/rest/audited.h"
 #include "daemon/federation/acl_copy.h"
 #include "daemon/federation/mirror_feed.h"
 #include "daemon/http/federation/failover.h"
@@ -215,10 +216,14 @@ constexpr Endpoint federation_endpoints[] = {
 }  // namespace
 
 void add_server_routes(api::Router& router, ServerContext& context) {
-  router.admit_through(context.admission,
-                       [at = &context](const api::Request& request, const api::Call& call) {
-                         return admit(*at, requester_of(request, *at->settings), call);
-                       });
+  router.begin_requests_with([at = &context](api::Request& request, const api::RouteRow& row,
+                                             const std::function<api::Call()>& describe) {
+    Requester requester = requester_of(request, *at->settings);
+    api::Admitted admitted = begin_request(
+        *at, requester, {request.connection.get(), api::keeps_alive(request, row)}, describe);
+    request.flow = std::move(requester.flow);
+    return admitted;
+  });
   add_endpoints(router, context, server_endpoints);
   add_mesh_routes(router, context);
 }

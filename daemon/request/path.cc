@@ -1,6 +1,7 @@
 #include "daemon/request/path.h"
 
 #include "api/model/acl.h"
+#include "base/core/host_port.h"
 #include "base/run/sharing/client_account.h"
 #include "base/run/sharing/client_connection.h"
 #include "base/run/sharing/scheduler.h"
@@ -15,12 +16,31 @@ bool names_a_client(std::string_view identity) {
   return !identity.empty() && identity != api::anonymous_token_id;
 }
 
-std::string_view name_without_identity(const Requester& requester, bool is_forwarded) {
+std::string_view name_without_identity(const Requester& requester, const Arrival& arrival) {
+  if (!arrival.user.empty()) return arrival.user;
   if (!requester.certificate.empty()) return requester.certificate;
   const std::string& address = requester.address;
-  const bool is_loopback = address.starts_with("127.") || address == "::1";
-  const bool is_of_host = address.empty() || (is_forwarded && is_loopback);
+  const bool is_of_host =
+      address.empty() || (arrival.connection == nullptr && is_loopback(address));
   return is_of_host && !requester.node.empty() ? requester.node : address;
+}
+
+/// Sets the requester's flow, and returns its identity.
+std::string count_in_account(AccessContext& context, Requester& requester, const Arrival& arrival) {
+  // A token that was deleted before this request arrived must not be in the cache any more.
+  Guard::open(context.hub).catch_up();
+  std::string identity = identify(context, requester);
+  const std::string_view name =
+      names_a_client(identity) ? identity : name_without_identity(requester, arrival);
+  if (arrival.connection != nullptr) {
+    arrival.connection->belong_to(name);
+    requester.flow = arrival.connection->flow();
+  } else {
+    requester.flow = {.account = ClientAccounts::of_process().open(name)};
+  }
+  requester.flow.is_vital = arrival.is_vital;
+  requester.flow.account->requests.add();
+  return identity;
 }
 
 }  // namespace
@@ -33,10 +53,12 @@ std::string identify(AccessContext& context, const Requester& requester) {
   return cached ? cached->grant->accessor_id : "";
 }
 
-api::Admitted admit(AccessContext& context, const Requester& requester, api::Call call) {
+api::Admitted begin_request(AccessContext& context, Requester& requester, const Arrival& arrival,
+                            FunctionRef<api::Call()> describe) {
+  const std::string identity = count_in_account(context, requester, arrival);
   context.admission.note_request(context.loop.executor());
   if (context.admission.admits_all()) return {};
-  const std::string identity = identify(context, requester);
+  api::Call call = describe();
   call.token = names_a_client(identity) ? identity : requester.token;
   call.address = requester.address;
   call.certificate = requester.certificate;
@@ -45,19 +67,8 @@ api::Admitted admit(AccessContext& context, const Requester& requester, api::Cal
   return admitted;
 }
 
-Flow flow_of(AccessContext& context, const Requester& requester, ClientConnection* connection,
-             bool is_vital) {
-  // A token that was deleted before this request arrived must not be in the cache any more.
-  Guard::open(context.hub).catch_up();
-  const std::string identity = identify(context, requester);
-  const std::string_view name =
-      names_a_client(identity) ? identity : name_without_identity(requester, connection == nullptr);
-  if (connection != nullptr) connection->belong_to(name);
-  Flow flow = connection != nullptr ? connection->flow()
-                                    : Flow{.account = ClientAccounts::of_process().open(name)};
-  flow.is_vital = is_vital;
-  flow.account->requests.add();
-  return flow;
+void begin_probe(AccessContext& context, Requester& requester, const Arrival& arrival) {
+  count_in_account(context, requester, arrival);
 }
 
 bool try_turn(AccessContext& context, const Requester& requester) {

@@ -3,8 +3,9 @@
 /// The path of a client's request on a server. HTTP, etcd and ZooKeeper all take these steps:
 ///
 ///   1. The protocol decodes the request and describes its client as a Requester.
-///   2. admit() identifies the client, sheds load, applies rate limits and begins the audit entry.
-///   3. flow_of() finds the client's account, and the request waits for its turn on the loop.
+///   2. begin_request() identifies the client, counts the request in its account, sheds load,
+///      applies rate limits and begins the audit entry.
+///   3. The request waits for its client's turn on the loop.
 ///   4. authorize() runs the protocol's permission check, and catches up before a denial.
 ///   5. A read waits in await_barrier() (read.h). A write goes through commit() (write.h), which
 ///      checks quotas and proposes. Both drop a request whose client no longer waits.
@@ -27,14 +28,20 @@ namespace conclave::daemon {
 /// identity, or the AccessorID of its token. "" if it has neither.
 std::string identify(AccessContext& context, const Requester& requester);
 
-/// `call` describes the operation; the client's fields are filled in here.
-api::Admitted admit(AccessContext& context, const Requester& requester, api::Call call);
+struct Arrival {
+  ClientConnection* connection = nullptr;  ///< nullptr = another node forwarded the request.
+  bool is_vital = false;                   ///< The value of Flow::is_vital.
+  std::string user = {};  ///< It names the account of a client that has logged in without a token.
+};
 
-/// Counts a request in its client's account, and returns the value for Requester::flow. The client
-/// is named by identify(), or else by its certificate or its address. The clients on an agent's own
-/// host share that agent's name. `connection`: nullptr = the request was forwarded.
-Flow flow_of(AccessContext& context, const Requester& requester, ClientConnection* connection,
-             bool is_vital = false);
+/// Takes step 2 for every port, and sets Requester::flow. The account is named by identify(), or
+/// else by the client's user, certificate or address. The clients on an agent's own host share that
+/// agent's name. `describe` is called only if the request may be refused or audited, and leaves the
+/// client's fields to this function.
+api::Admitted begin_request(AccessContext& context, Requester& requester, const Arrival& arrival,
+                            FunctionRef<api::Call()> describe);
+/// Like begin_request(), for pings and health probes, which are never refused or audited.
+void begin_probe(AccessContext& context, Requester& requester, const Arrival& arrival);
 
 /// True if the request may use the loop now (base/run/sharing/scheduler.h). Ask before each step
 /// that can take long, and again after each wait. await_barrier() does so by itself.

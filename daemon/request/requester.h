@@ -33,7 +33,7 @@ struct Requester {
   /// The client's name if its protocol has users of its own: "etcd:alice", or the AccessorID that a
   /// ZooKeeper identity is bound to. "" = the token names the client.
   std::string identity = {};
-  Flow flow = {};  ///< From flow_of() in path.h.
+  Flow flow = {};  ///< begin_request() in path.h sets it.
 };
 
 }  // namespace conclave::daemon

@@ -27,7 +27,7 @@ def unchecked_reads(tree):
 
 
 def paths_of_their_own(tree):
-    return matches(tree, SERVICES, OWN_PATH, "bypasses the request path; use admit() or commit()")
+    return matches(tree, SERVICES, OWN_PATH, "bypasses the request path; use path.h or commit()")
 
 
 def branches_on_wording(tree):

@@ -194,16 +194,17 @@ std::optional<GrpcStatus> Port::admit_call(const Method& method, Call& call) {
   AccessContext& context = services_.keyspace.context;
   Requester& requester = call.client.requester;
   requester.identity = identity_of(services_.keyspace, call.client);
-  requester.flow = flow_of(context, requester, call.grpc.exchange().request.connection.get(),
-                           is_vital_call(method));
   note_credentials(method, call);
-  auto [refusal, audit] = admit(context, requester,
-                                {.urgency = method.urgency,
-                                 .writes = method.is_write,
-                                 .is_always_audited = method.is_write,
-                                 .event_type = "EtcdEvent",
-                                 .operation = method.path.substr(method.path.rfind('/') + 1),
-                                 .endpoint = method.path});
+  auto [refusal, audit] =
+      begin_request(context, requester,
+                    {call.grpc.exchange().request.connection.get(), is_vital_call(method)}, [&] {
+                      return api::Call{.urgency = method.urgency,
+                                       .writes = method.is_write,
+                                       .is_always_audited = method.is_write,
+                                       .event_type = "EtcdEvent",
+                                       .operation = method.path.substr(method.path.rfind('/') + 1),
+                                       .endpoint = method.path};
+                    });
   call.audit = std::move(audit);
   requester.audit = call.audit.entry();
   if (refusal) return status_of(refusal->error);

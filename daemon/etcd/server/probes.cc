@@ -140,8 +140,7 @@ Task<void> serve_probe(Keyspace* keyspace, std::shared_ptr<api::Exchange> exchan
                       .token = token_in(request),
                       .certificate = request.client_certificate,
                       .cancellation = request.cancellation};
-  requester.flow =
-      flow_of(keyspace->context, requester, request.connection.get(), path != "/metrics");
+  begin_probe(keyspace->context, requester, {request.connection.get(), path != "/metrics"});
   if (!co_await await_turn(&keyspace->context, &requester)) co_return;
   const std::string_view first = path.substr(0, path.find('/', 1));
   const bool has_checks = first == "/livez" || first == "/readyz";

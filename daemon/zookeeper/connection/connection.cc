@@ -289,7 +289,6 @@ void Connection::consume(std::string_view frame) {
   consumed_ += length_bytes + frame.size();
   CONCLAVE_ASSERT_WHY(consumed_ <= input_.size(), "only complete frames are consumed");
   searched_ -= std::min(searched_, length_bytes + frame.size());
-  host_.count_request(client_);
   ++received_;
   is_request_checked_ = false;
   renewal_.request();
@@ -353,7 +352,11 @@ void Connection::handshake(std::string_view frame) {
   if (is_new && !owner_.may_open_session(client_.address))
     return drop(Drop::limit, "its address has reached zookeeper.max_sessions_per_client");
   Admission admission;
-  if (is_new) admission = admit({.opcode = OpCode::create_session});
+  if (is_new) {
+    admission = admit({.opcode = OpCode::create_session});
+  } else {
+    host_.count_request(client_);
+  }
   if (!admission.is_admitted) return enter(Wait::tick);
   const Options& options = owner_.options_;
   timeout_ = std::clamp<Nanos>(std::chrono::milliseconds(given->timeout_ms),

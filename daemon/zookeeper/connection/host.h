@@ -138,14 +138,14 @@ class Host {
   }
   /// The client has a new connection, identity or token.
   virtual void note_credentials(Client&) {}
-  /// Applies overload shedding and rate limits.
-  virtual Admission admit(const Client& client, const Request& request) = 0;
+  /// Counts the request, sets the client's flow, and applies overload shedding and rate limits.
+  virtual Admission admit(Client& client, const Request& request) = 0;
 
   virtual void note_write(Nanos latency) = 0;
   virtual void note_drop(const Client& client, Drop why, std::string_view sentence) = 0;
 
   // How clients share the server. With the defaults, no client waits for another.
-  /// Counts a request in its client's account, and sets the client's flow.
+  /// Counts a request that is never refused, and sets the client's flow.
   virtual void count_request(Client&) {}
   /// Whether the client may do one step of work now (base/run/sharing/scheduler.h).
   virtual bool try_turn(const Client&) { return true; }

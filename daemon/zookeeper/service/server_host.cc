@@ -79,6 +79,14 @@ Task<void> await_renewal(LeaderTimers* timers, std::uint64_t session, Host::Done
   done(co_await timers->renew(std::to_string(session)));
 }
 
+/// A SASL user names its client also if no token is bound to it.
+Arrival arrival_of(const Client& client) {
+  const std::vector<AuthId>& ids = client.credentials.ids;
+  const auto user = std::ranges::find(ids, "sasl", &AuthId::scheme);
+  return {.connection = client.connection.get(),
+          .user = user == ids.end() ? "" : "sasl:" + user->id};
+}
+
 }  // namespace
 
 ServerHost::ServerHost(AccessContext& context, LeaderTimers& timers, LargeReads& large_reads,
@@ -179,19 +187,22 @@ void ServerHost::note_credentials(Client& client) {
   client.listing = hold_port_client(std::move(listed));
 }
 
-Admission ServerHost::admit(const Client& client, const Request& request) {
-  if (request.opcode == OpCode::ping) return {};
-  const bool writes = is_write(request.opcode);
-  api::Admitted admitted =
-      daemon::admit(context_, client,
-                    {.urgency = request.opcode == OpCode::close_session ? api::Urgency::vital
-                                : writes                                ? api::Urgency::write
-                                                                        : api::Urgency::read,
-                     .writes = writes,
-                     .is_always_audited = writes,
-                     .event_type = "ZooKeeperEvent",
-                     .operation = opcode_name(request.opcode),
-                     .endpoint = request.ops.empty() ? request.path : request.ops.front().path});
+Admission ServerHost::admit(Client& client, const Request& request) {
+  if (request.opcode == OpCode::ping) {
+    count_request(client);
+    return {};
+  }
+  api::Admitted admitted = begin_request(context_, client, arrival_of(client), [&] {
+    const bool writes = is_write(request.opcode);
+    const api::Urgency usual = writes ? api::Urgency::write : api::Urgency::read;
+    return api::Call{
+        .urgency = request.opcode == OpCode::close_session ? api::Urgency::vital : usual,
+        .writes = writes,
+        .is_always_audited = writes,
+        .event_type = "ZooKeeperEvent",
+        .operation = opcode_name(request.opcode),
+        .endpoint = request.ops.empty() ? request.path : request.ops.front().path};
+  });
   api::AuditEntry* const entry = admitted.audit.entry();
   if (admitted.refusal || entry == nullptr) return {.is_admitted = !admitted.refusal};
   for (const NodeOp& op : request.ops) {
@@ -211,14 +222,8 @@ void ServerHost::note_drop(const Client& client, Drop why, std::string_view sent
   warn_(client, sentence);
 }
 
-/// A SASL user names its client also if no token is bound to it.
 void ServerHost::count_request(Client& client) {
-  const std::vector<AuthId>& ids = client.credentials.ids;
-  const auto user = std::ranges::find(ids, "sasl", &AuthId::scheme);
-  const bool has_token = !client.identity.empty() && client.identity != api::anonymous_token_id;
-  client.flow = has_token || user == ids.end()
-                    ? flow_of(context_, client, client.connection.get())
-                    : flow_of(context_, {.identity = "sasl:" + user->id}, client.connection.get());
+  begin_probe(context_, client, arrival_of(client));
 }
 
 void ServerHost::charge(Flow flow) {

@@ -57,7 +57,7 @@ class ServerHost final : public Host {
   std::optional<std::string> sasl_secret_of(std::string_view user) override;
   void accept_ticket(std::string_view ticket, Done<std::shared_ptr<KerberosLogin>> done) override;
   void note_credentials(Client& client) override;
-  Admission admit(const Client& client, const Request& request) override;
+  Admission admit(Client& client, const Request& request) override;
   void note_write(Nanos latency) override;
   void note_drop(const Client& client, Drop why, std::string_view sentence) override;
   void count_request(Client& client) override;

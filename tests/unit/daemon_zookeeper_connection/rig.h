@@ -58,7 +58,7 @@ class Rig : public testing::Test, public Host {
   bool is_cut_off() const override { return false; }
   std::unique_ptr<const Permissions> permissions_of(const Client&) override { return nullptr; }
   std::optional<std::string> sasl_secret_of(std::string_view) override { return password_hash; }
-  Admission admit(const Client&, const Request&) override { return {admits}; }
+  Admission admit(Client&, const Request&) override { return {admits}; }
   void note_write(Nanos) override {}
   void note_drop(const Client&, Drop why, std::string_view) override { drops.push_back(why); }
 

@@ -87,22 +87,21 @@ class FrontRegistry final : public agent::ClusterRegistry {
 
   // The rest runs on the front's loop.
 
-  daemon::Requester requester_of(Request request, bool is_vital) {
+  daemon::Requester requester_of(Request request) {
     daemon::Requester requester = daemon::requester_of(*request, *front_.settings);
     requester.datacenter.clear();
-    requester.flow = daemon::flow_of(front_, requester, request->connection.get(), is_vital);
     return requester;
   }
   template <class T, class... Arguments>
   Task<Result<T>> run_here(Request request, AgentlessOperation<T, Arguments...> operation,
                            Arguments... arguments) {
-    const daemon::Requester requester = requester_of(request, false);
+    const daemon::Requester requester = requester_of(request);
     CONCLAVE_CO_TRY(co_await daemon::await_turn(&front_, &requester));
     co_return co_await operation({&front_, &requester}, std::move(arguments)...);
   }
   /// A heartbeat never waits for its client's turn.
   Task<Result<void>> report_here(Request request, std::string check_id, agent::CheckResult result) {
-    const daemon::Requester requester = requester_of(request, true);
+    const daemon::Requester requester = requester_of(request);
     co_return co_await agentless::send_heartbeat({&front_, &requester}, &heartbeats_,
                                                  std::move(check_id), std::move(result));
   }

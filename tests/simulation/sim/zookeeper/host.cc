@@ -85,7 +85,7 @@ void TreeHost::renew(std::uint64_t session, Done<bool> done) {
 }
 
 /// Now and then a request is delayed, as by a rate limit.
-daemon::zookeeper::Admission TreeHost::admit(const daemon::zookeeper::Client&, const zk::Request&) {
+daemon::zookeeper::Admission TreeHost::admit(daemon::zookeeper::Client&, const zk::Request&) {
   return {.is_admitted = !server_.outside().rng.chance(1, 50)};
 }
 

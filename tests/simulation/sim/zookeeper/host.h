@@ -37,7 +37,7 @@ class TreeHost final : public daemon::zookeeper::Host {
     return nullptr;
   }
   std::optional<std::string> sasl_secret_of(std::string_view) override { return std::nullopt; }
-  daemon::zookeeper::Admission admit(const daemon::zookeeper::Client& client,
+  daemon::zookeeper::Admission admit(daemon::zookeeper::Client& client,
 
                                      const zk::Request& request) override;
   void note_write(Nanos) override {}
