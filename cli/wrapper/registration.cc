@@ -11,6 +11,7 @@
 #include "api/http/url.h"
 #include "api/model/agent_member.h"
 #include "base/core/assert.h"
+#include "base/core/backoff.h"
 #include "base/run/clock.h"
 #include "base/run/sleep.h"
 #include "cli/commands/catalog/service_flags.h"
@@ -99,7 +100,7 @@ Task<void> Registration::keep_renewing() {
     if (const Result<void> renewed = co_await renew(); !renewed) {
       note_failure("update", renewed.error());
       co_await sleep_for(loop_, pause);
-      pause = std::min(pause * 2, period_);
+      pause = Backoff{registration_pause, period_}.after(pause);
       continue;
     }
     pause = registration_pause;

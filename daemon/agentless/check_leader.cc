@@ -6,6 +6,7 @@
 
 #include "api/http/probe_target.h"
 #include "api/rpc/lasting_calls.h"
+#include "base/core/host_port.h"
 #include "base/core/printable.h"
 #include "base/core/reason_text.h"
 #include "base/core/text.h"
@@ -74,7 +75,7 @@ Task<std::vector<std::string>> sharing_target(Loop* loop, std::optional<HostPort
     if (found && std::ranges::none_of(*found, is_own)) co_return voters;
   }
   std::erase_if(voters, [](const std::string& voter) {
-    return !voter.starts_with("127.") && !voter.starts_with("[::1]");
+    return !is_loopback(split_host_port(voter).value_or(HostPort{}).host);
   });
   co_return voters;
 }

@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/core/host_port.h"
 #include "base/core/text.h"
 #include "base/run/metric_families.h"
 #include "base/run/random.h"
@@ -68,7 +69,7 @@ Result<Outcome> refusal_or(Result<Outcome> outcome) {
 std::string author_without_token(const Requester& requester, const CommandBody& body) {
   const std::string& address = requester.address;
   if (requester.node.empty()) return address;
-  if (address.starts_with("127.") || address == "::1") return requester.node;
+  if (is_loopback(address)) return requester.node;
   if (!address.empty()) return address + "@" + requester.node;
   // The client of a UNIX socket has no address either.
   const Txn* const txn = body_as<Txn>(body);

@@ -21,13 +21,6 @@ std::size_t estimated_bytes(const WatchEvent& event) {
 
 }  // namespace
 
-std::optional<api::KvEntry> WatchEvent::key_entry() const {
-  const std::string& row =
-      change_type == ChangeType::set ? change->now().row : change->before().row;
-  if (change->kind().table != Table::kv || row.empty()) return std::nullopt;
-  return to_entry(decode_row<KvView>(row));
-}
-
 bool EventBatch::add(WatchEvent event) {
   event.position = {event.change->at().revision};
   if (!events.empty() && events.back().position.revision == event.position.revision) {

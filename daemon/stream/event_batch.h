@@ -22,10 +22,6 @@ struct WatchEvent {
   /// Where to resume after this event. StreamPosition::place is set only if more events of the same
   /// revision follow, so that a client never mistakes part of a transaction for all of it.
   StreamPosition position = {};
-
-  /// The KV entry after the change, or before it for a deletion. nullopt if the object is not a
-  /// key, or if the history lacks it.
-  std::optional<api::KvEntry> key_entry() const;
 };
 
 /// The changes in (after, through] were compacted before the watcher received them.

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/core/backoff.h"
 #include "base/run/log.h"
 #include "daemon/members/node_names.h"
 #include "daemon/state/state_machine.h"
@@ -83,7 +84,8 @@ void Verifier::hand_over_if_damaged(const api::Verdict& verdict) {
 Task<JobResult> Verifier::conclude(JobRun run, std::uint64_t number) {
   NodeNames names(*reader_);
   std::map<std::string, DigestWait> waits;
-  for (Nanos pause = digest_poll_min;; pause = std::min(2 * pause, digest_poll_max)) {
+  constexpr Backoff poll{digest_poll_min, digest_poll_max};
+  for (Nanos pause = poll.first;; pause = poll.after(pause)) {
     std::vector<DigestWait*> asked;
     std::vector<raft::Server> pending;
     const raft::Configuration configuration = core_.raft.configuration();

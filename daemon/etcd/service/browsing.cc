@@ -203,8 +203,6 @@ StatusReport status_of_keyspace(const Keyspace& keyspace, std::vector<ServerRepo
   return report;
 }
 
-std::uint64_t count_all_keys(const Keyspace& keyspace) { return keyspace.summary().keys; }
-
 Task<Result<KeysReport>> browse_keys(Keyspace* keyspace, Requester requester, std::string prefix,
                                      std::string separator, KeyPaging paging) {
   const auto allowed = co_await authorize_prefix(keyspace, std::move(requester), prefix);

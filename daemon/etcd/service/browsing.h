@@ -36,8 +36,6 @@ Result<api::etcd::StatusReport> report_status(const Keyspace& keyspace, const Re
 /// The same without a permission check, for the rules that find problems.
 api::etcd::StatusReport status_of_keyspace(const Keyspace& keyspace,
                                            std::vector<api::etcd::ServerReport> servers);
-/// For a requester that may take a backup. It says nothing about single keys.
-std::uint64_t count_all_keys(const Keyspace& keyspace);
 
 /// Keys that have the separator after the prefix are listed as one folder: their beginning up to
 /// the separator, with the version 0. The keys in a folder are not read. "" = no folders.

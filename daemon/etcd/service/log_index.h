@@ -43,7 +43,6 @@ class LogIndex {
   /// span, whose reader then finds the gap.
   bool search(const ReadRows& rows, ChangeSearch& search);
   void clear();
-  std::size_t cached_bytes() const { return cached_bytes_; }
 
  private:
   struct Change {

@@ -113,11 +113,6 @@ TreeReport status_of_tree(const AccessContext& context, std::vector<PortReport> 
   return report;
 }
 
-std::uint64_t count_own_nodes(const AccessContext& context) {
-  const std::uint64_t nodes = read_summary(whole_state(context).rows()).nodes;
-  return nodes - std::min<std::uint64_t>(nodes, std::size(system_paths));
-}
-
 Result<std::optional<ZnodeReport>> browse_node(AccessContext& context, const Requester& requester,
                                                const std::string& path, std::string_view after,
                                                std::size_t limit) {

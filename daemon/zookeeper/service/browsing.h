@@ -28,8 +28,6 @@ Result<TreeReport> report_tree(AccessContext& context, const Requester& requeste
 /// The same without a permission check, for the rules that find problems.
 TreeReport status_of_tree(const AccessContext& context, std::vector<PortReport> servers,
                           const ZkAdvertise& own);
-/// For a requester that may take a backup. The system nodes do not count.
-std::uint64_t count_own_nodes(const AccessContext& context);
 
 /// Shows what the port would show a client with that token and no identity.
 Result<std::optional<ZnodeReport>> browse_node(AccessContext& context, const Requester& requester,
