@@ -279,6 +279,6 @@ inline constexpr api::RpcCall<std::string, void> remove_server_rpc{
 /// server cannot read the leader's messages, so no log entry would tell it to upgrade. The reply is
 /// supported_feature_level, in decimal.
 inline constexpr api::RpcCall<api::NoRequest, std::string> ask_supported_level_rpc{
-    api::RpcMethod::ask_supported_level, api::RpcCaller::any_node, std::chrono::seconds(1)};
+    api::RpcMethod::ask_supported_level, api::RpcCaller::server, std::chrono::seconds(1)};
 
 }  // namespace conclave::daemon

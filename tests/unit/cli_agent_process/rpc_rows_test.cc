@@ -106,7 +106,7 @@ std::optional<Pin> pin_of(api::RpcMethod method) {
     case RpcMethod::report_checks:
       return Pin{agentless::report_checks_rpc, 34, server};
     case RpcMethod::ask_supported_level:
-      return Pin{ask_supported_level_rpc, 35, any_node};
+      return Pin{ask_supported_level_rpc, 35, server};
     case RpcMethod::repeat_probe:
       return Pin{agentless::repeat_probe_rpc, 36, server};
   }
