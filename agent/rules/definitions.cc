@@ -6,7 +6,7 @@
 
 #include "agent/rules/address.h"
 #include "agent/rules/status.h"
-#include "api/model/discovery/instance_rules.h"
+#include "api/model/instance_rules.h"
 #include "base/core/text.h"
 
 namespace conclave::agent {

@@ -14,7 +14,7 @@
 #include "cli/offline/living_cluster.h"
 #include "daemon/command/feature_level.h"
 #include "daemon/federation/directory.h"
-#include "daemon/members/quorum/dead_servers.h"
+#include "daemon/members/dead_servers.h"
 #include "daemon/members/reconcile.h"
 #include "daemon/security/certification.h"
 #include "daemon/store/memory_rows.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "api/model/discovery/instance_rules.h"
+#include "api/model/instance_rules.h"
 
 namespace conclave::daemon {
 namespace {

@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "api/model/discovery/instance_rules.h"
+#include "api/model/instance_rules.h"
 #include "api/model/record.h"
 #include "base/core/text.h"
 #include "daemon/command/command.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "api/model/discovery/instance_rules.h"
+#include "api/model/instance_rules.h"
 #include "base/core/assert.h"
 #include "base/core/bytes.h"
 #include "base/core/printable.h"

@@ -12,7 +12,7 @@
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/core/utc.h"
-#include "base/run/calendar/period.h"
+#include "base/run/period.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
 #include "daemon/http/read.h"

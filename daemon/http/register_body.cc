@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "api/codec/reader.h"
-#include "api/model/discovery/instance_rules.h"
+#include "api/model/instance_rules.h"
 #include "api/rest/unusable_fields.h"
 #include "daemon/http/check_body.h"
 

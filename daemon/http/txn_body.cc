@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "api/codec/reader.h"
-#include "api/model/discovery/instance_rules.h"
+#include "api/model/instance_rules.h"
 #include "api/rest/names.h"
 #include "api/rest/unusable_fields.h"
 #include "base/core/text.h"

@@ -6,7 +6,7 @@
 #include <utility>
 #include <variant>
 
-#include "api/model/discovery/instance_rules.h"
+#include "api/model/instance_rules.h"
 #include "api/rest/names.h"
 #include "api/rest/respond.h"
 #include "api/rpc/forwarded.h"

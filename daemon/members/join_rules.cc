@@ -7,7 +7,7 @@
 
 #include "base/core/host_port.h"
 #include "base/core/text.h"
-#include "daemon/members/quorum/dead_servers.h"
+#include "daemon/members/dead_servers.h"
 #include "raft/core/configuration.h"
 
 namespace conclave::daemon {

@@ -10,8 +10,8 @@
 
 #include "base/run/log.h"
 #include "base/run/sleep.h"
-#include "daemon/members/quorum/dead_servers.h"
-#include "daemon/members/quorum/quorum_guard.h"
+#include "daemon/members/dead_servers.h"
+#include "daemon/members/quorum_guard.h"
 #include "daemon/replica/call_leader.h"
 #include "daemon/replica/replica.h"
 #include "daemon/tables/nodes.h"

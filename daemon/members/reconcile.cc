@@ -2,7 +2,7 @@
 
 #include "base/core/text.h"
 #include "base/core/thresholds.h"
-#include "daemon/members/quorum/dead_servers.h"
+#include "daemon/members/dead_servers.h"
 
 namespace conclave::daemon {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "base/run/log.h"
 #include "base/run/sleep.h"
+#include "daemon/members/dead_servers.h"
 #include "daemon/members/leader_duties.h"
-#include "daemon/members/quorum/dead_servers.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/members.h"
 #include "daemon/tables/meta.h"

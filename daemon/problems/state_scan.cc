@@ -9,7 +9,7 @@
 #include "api/model/once.h"
 #include "api/query/routing.h"
 #include "base/core/text.h"
-#include "daemon/members/quorum/dead_servers.h"
+#include "daemon/members/dead_servers.h"
 #include "daemon/read/scanned_rows.h"
 #include "daemon/read/service_summary.h"
 #include "daemon/read/stored_row.h"

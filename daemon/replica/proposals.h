@@ -34,9 +34,8 @@ struct Proposal {
   Nanos deadline{};     ///< Boot clock: without a leader it waits no longer.
   CancelToken cancellation;
   Flow flow;
-  std::string client;  ///< Names its place in the fair queue; "" = the server itself.
-  std::uint64_t rows =
-      1;  ///< The estimated work of applying it (daemon/state/cost/command_cost.h).
+  std::string client;      ///< Names its place in the fair queue; "" = the server itself.
+  std::uint64_t rows = 1;  ///< The estimated work of applying it (daemon/state/command_cost.h).
   /// Nobody for a job that is resumed.
   std::optional<Caller<Outcome>> caller;
   /// Of a removal that goes on in jobs: what its first command gave.

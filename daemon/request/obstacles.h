@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/model/discovery/obstacle.h"
+#include "api/model/obstacle.h"
 #include "base/core/result.h"
 #include "daemon/request/context.h"
 #include "daemon/request/requester.h"

@@ -11,7 +11,7 @@
 #include "base/core/utc.h"
 #include "base/run/log.h"
 #include "base/run/run_on.h"
-#include "daemon/members/quorum/dead_servers.h"
+#include "daemon/members/dead_servers.h"
 #include "daemon/members/reconcile.h"
 #include "daemon/replica/call_leader.h"
 #include "daemon/security/certification.h"

@@ -19,7 +19,7 @@
 #include <variant>
 #include <vector>
 
-#include "api/model/discovery/instance_rules.h"
+#include "api/model/instance_rules.h"
 #include "api/model/record.h"
 #include "api/rpc/cluster_keyring.h"
 #include "api/rpc/forwarded.h"

@@ -13,7 +13,7 @@
 #include "agent/rules/status.h"
 #include "api/codec/reader.h"
 #include "api/formats/hcl/shape.h"
-#include "api/model/discovery/instance_rules.h"
+#include "api/model/instance_rules.h"
 #include "api/rest/ignored_fields.h"
 #include "api/rest/unusable_fields.h"
 #include "base/core/printable.h"

@@ -6,7 +6,7 @@
 #include "api/codec/writer.h"
 #include "api/formats/hcl/document.h"
 #include "api/model/agent_service.h"
-#include "api/model/discovery/instance_rules.h"
+#include "api/model/instance_rules.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "cli/agent/config/definitions.h"

@@ -7,8 +7,8 @@
 #include <set>
 
 #include "api/model/agent_member.h"
-#include "api/model/discovery/obstacle.h"
 #include "api/model/lock_keys.h"
+#include "api/model/obstacle.h"
 #include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "base/core/similar.h"

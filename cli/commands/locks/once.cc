@@ -13,7 +13,7 @@
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/core/utc.h"
-#include "base/run/calendar/period.h"
+#include "base/run/period.h"
 #include "base/run/random.h"
 #include "base/run/sleep.h"
 #include "cli/commands/columns.h"

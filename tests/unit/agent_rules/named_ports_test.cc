@@ -4,7 +4,7 @@
 
 #include "agent/rules/definitions.h"
 #include "agent/rules/validate.h"
-#include "api/model/discovery/instance_rules.h"
+#include "api/model/instance_rules.h"
 
 namespace conclave::agent::named_ports {
 namespace {

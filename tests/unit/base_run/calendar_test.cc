@@ -1,4 +1,4 @@
-#include "base/run/calendar/period.h"
+#include "base/run/period.h"
 
 #include <gtest/gtest.h>
 

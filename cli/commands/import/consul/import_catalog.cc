@@ -9,7 +9,7 @@
 #include "api/codec/reader.h"
 #include "api/codec/writer.h"
 #include "api/model/agent_member.h"
-#include "api/model/discovery/instance_rules.h"
+#include "api/model/instance_rules.h"
 #include "api/model/member.h"
 #include "base/core/duration.h"
 

@@ -1,4 +1,4 @@
-#include "api/model/discovery/instance_rules.h"
+#include "api/model/instance_rules.h"
 
 #include <algorithm>
 #include <set>

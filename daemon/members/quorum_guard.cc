@@ -1,4 +1,4 @@
-#include "daemon/members/quorum/quorum_guard.h"
+#include "daemon/members/quorum_guard.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

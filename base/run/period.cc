@@ -1,4 +1,4 @@
-#include "base/run/calendar/period.h"
+#include "base/run/period.h"
 
 #include <cctz/civil_time.h>
 #include <cctz/time_zone.h>
