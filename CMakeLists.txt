@@ -21,16 +21,18 @@ foreach(folder
     api/http
     api/http2 api/grpc api/audit api/admission api/rest api/ui api/rpc api/locks api/xds
     api/formats/archive api/formats/etcd api/cloud/aws api/cloud/object_store
-    daemon/command daemon/store daemon/tables daemon/state daemon/quota
-    daemon/zookeeper/connection daemon/read
-    daemon/snapshot daemon/consul_snapshot daemon/replica daemon/request daemon/expiry
-    daemon/members daemon/security daemon/stream daemon/locks daemon/acl daemon/etcd/service
-    daemon/etcd/snapshot
-    daemon/federation daemon/etcd/server daemon/zookeeper/service daemon/zookeeper/server
-    daemon/agentless daemon/http daemon/subsystem
-    daemon/problems daemon/backup daemon/verification daemon/space daemon/trends daemon/clients
+    daemon/core/command daemon/core/store daemon/core/tables daemon/core/state daemon/core/quota
+    daemon/ports/zookeeper/connection daemon/core/read daemon/core/snapshot
+    daemon/core/consul_snapshot daemon/core/replica daemon/core/request daemon/core/expiry
+    daemon/cluster/members daemon/cluster/security daemon/services/stream daemon/services/locks
+    daemon/services/acl daemon/ports/etcd/service daemon/ports/etcd/snapshot
+    daemon/cluster/federation daemon/ports/etcd/server daemon/ports/zookeeper/service
+    daemon/ports/zookeeper/server daemon/services/agentless daemon/ports/http
+    daemon/operations/subsystem daemon/operations/problems daemon/operations/backup
+    daemon/operations/verification daemon/operations/space daemon/operations/trends
+    daemon/operations/clients
     agent/rules agent/local agent/acl agent/link agent/checks agent/sync agent/dns agent/http
-    agent/xds daemon/dns daemon/server
+    agent/xds daemon/ports/dns daemon/server
     cli/agent/sockaddr cli/agent/discover cli/agent/config cli/peer_files cli/commands
     cli/offline cli/convert cli/wrapper cli/agent/process cli/setup
     packaging tests)

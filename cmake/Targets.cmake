@@ -1,6 +1,7 @@
 # conclave_library(DEPS base_core fmt::fmt ...)
 #   The static library of all sources in the current folder and its subfolders but main.cc;
-#   base/core becomes target base_core.
+#   base/core becomes target base_core. The groups in daemon/ are left out, so daemon/core/store
+#   becomes daemon_store.
 # conclave_program(NAME name SOURCES a.cc ... DEPS base_core ...)
 #   A program that is no test itself.
 # conclave_test(NAME name LABEL unit SOURCES a_test.cc ... DEPS raft_core ... [REAL_TIME])
@@ -47,7 +48,8 @@ endfunction()
 function(conclave_library)
   cmake_parse_arguments(ARG "HOT" "" "ALONE;DEPS" ${ARGN})
   file(RELATIVE_PATH folder "${CMAKE_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}")
-  string(REPLACE "/" "_" target "${folder}")
+  string(REGEX REPLACE "^daemon/[a-z]+/" "daemon/" target "${folder}")
+  string(REPLACE "/" "_" target "${target}")
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *.cc)
   list(REMOVE_ITEM sources main.cc ${ARG_ALONE})
   add_library(${target} STATIC)

@@ -1,8 +1,8 @@
 #pragma once
 
-/// The source of the data that DNS serves: a server reads its own state (daemon/dns), an agent asks
-/// a server (link_directory.h). DNS caches the findings (agent/dns/dns_cache.h) until the directory
-/// reports a change. Everything here runs on the DNS loop.
+/// The source of the data that DNS serves: a server reads its own state (daemon/ports/dns), an
+/// agent asks a server (link_directory.h). DNS caches the findings (agent/dns/dns_cache.h) until
+/// the directory reports a change. Everything here runs on the DNS loop.
 
 #include <compare>
 #include <cstdint>

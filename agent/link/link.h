@@ -31,7 +31,8 @@
 
 namespace conclave::agent {
 
-/// What the link tells a server about this node. cli/agent/process connects it to daemon/members.
+/// What the link tells a server about this node. cli/agent/process connects it to
+/// daemon/cluster/members.
 class ServerCalls {
  public:
   struct HoldState {

@@ -40,8 +40,9 @@ struct Options {
 };
 
 struct NodeState {
-  bool is_ready = false;  ///< See daemon/replica/readiness.h. An agent is as ready as its server.
-  Nanos silence{};        ///< Time since the last contact with a leader.
+  bool is_ready =
+      false;        ///< See daemon/core/replica/readiness.h. An agent is as ready as its server.
+  Nanos silence{};  ///< Time since the last contact with a leader.
 };
 
 /// The agent or server that has the port. It must exist until the port stops.

@@ -22,7 +22,7 @@ struct Options {
   Nanos token_ttl{std::chrono::hours(24)};  ///< Since a token's last use. Zero = no expiry.
   Nanos progress_interval{std::chrono::minutes(10)};
 
-  // Automatic compaction (daemon/etcd/service/compaction_policy.h). Zero turns a rule off.
+  // Automatic compaction (daemon/ports/etcd/service/compaction_policy.h). Zero turns a rule off.
   Nanos retention{};
   std::int64_t retained_revisions = 0;
   std::int64_t history_bytes_max = 1 << 30;

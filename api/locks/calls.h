@@ -1,8 +1,8 @@
 #pragma once
 
 /// The cluster calls that ConnectionLocks (connection_locks.h) makes. A server handles them locally
-/// (daemon/http/lock_calls.h) and an agent sends them to any server (api/locks/remote_locks.h), so
-/// every call is safe to retry.
+/// (daemon/ports/http/lock_calls.h) and an agent sends them to any server
+/// (api/locks/remote_locks.h), so every call is safe to retry.
 ///
 /// ErrorCode::unknown_outcome and ErrorCode::unavailable mean "retry". Any other error is returned
 /// to the client.
@@ -23,7 +23,8 @@ namespace conclave::api {
 /// The leader expires a lease after twice this time without a renewal.
 inline constexpr Nanos connection_lease_ttl = std::chrono::seconds(5);
 
-/// A client request's reference to a lock request, holder or waiter (daemon/state/locks/lock.h).
+/// A client request's reference to a lock request, holder or waiter
+/// (daemon/core/state/locks/lock.h).
 struct LockHold {
   std::string lock;  ///< Name of one of the requested locks.
   std::uint64_t fence = 0;

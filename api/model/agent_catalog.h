@@ -14,7 +14,7 @@ namespace conclave::api {
 
 /// The header that keeps an agent's writes to the catalog in order: its node id, a space, and a
 /// number, higher by one each time. A write that arrives late has no effect and is answered
-/// `false`, with the number to go on from in the same header (daemon/replica/agent_order.h).
+/// `false`, with the number to go on from in the same header (daemon/core/replica/agent_order.h).
 inline constexpr std::string_view agent_write_header = "x-conclave-agent-write";
 
 struct CatalogImage {

@@ -1,7 +1,7 @@
 #pragma once
 
-/// The configuration of autopilot, one replicated value for the whole cluster. In JSON, daemon/http
-/// writes its durations as Go text; both text and numbers are accepted.
+/// The configuration of autopilot, one replicated value for the whole cluster. In JSON,
+/// daemon/ports/http writes its durations as Go text; both text and numbers are accepted.
 
 #include <cstdint>
 #include <string>

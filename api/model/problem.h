@@ -1,6 +1,7 @@
 #pragma once
 
-/// The JSON of /v1/operator/problems. daemon/problems has the rules that find the problems.
+/// The JSON of /v1/operator/problems. daemon/operations/problems has the rules that find the
+/// problems.
 
 #include <algorithm>
 #include <chrono>

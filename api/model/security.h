@@ -1,8 +1,8 @@
 #pragma once
 
 /// The cluster's security state, one replicated value. `conclave cluster secure` advances it step
-/// by step (daemon/security/security_controller.h). It includes the cluster's own CA, whose key is
-/// sealed.
+/// by step (daemon/cluster/security/security_controller.h). It includes the cluster's own CA, whose
+/// key is sealed.
 
 #include <cstdint>
 #include <string>
@@ -27,7 +27,7 @@ enum class SecurityStep : std::uint8_t {
 template <>
 inline constexpr std::uint64_t enum_end<SecurityStep> = 6;
 
-/// The phases of CA rotation (daemon/security/rotation.h), in order. The numeric values are
+/// The phases of CA rotation (daemon/cluster/security/rotation.h), in order. The numeric values are
 /// persisted, so they must not change.
 enum class RotationPhase : std::uint8_t {
   done = 0,     ///< There is one CA.

@@ -26,7 +26,7 @@ enum class RouteClass : std::uint8_t {
 };
 
 /// The permission that a request needs as a whole. The rows that it reads and the commands that it
-/// proposes are authorized too (daemon/request).
+/// proposes are authorized too (daemon/core/request).
 enum class Permission : std::uint8_t {
   none,   ///< The token is ignored.
   parts,  ///< The request needs only what its rows and commands need.

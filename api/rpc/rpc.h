@@ -1,8 +1,8 @@
 #pragma once
 
 /// Calls between nodes, over port 8300 or the serf_lan port: a method and a request record,
-/// answered by a reply record or an Error. daemon/replica and daemon/members are written against
-/// this port; RpcClient and RpcServer implement it, and tests bring their own.
+/// answered by a reply record or an Error. daemon/core/replica and daemon/cluster/members are
+/// written against this port; RpcClient and RpcServer implement it, and tests bring their own.
 
 #include <cstdint>
 #include <functional>

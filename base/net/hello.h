@@ -18,9 +18,9 @@ enum class Purpose : std::uint8_t {
   raft = 1,           ///< Messages of raft/net, in one direction: from the caller.
   raft_snapshot = 2,  ///< The same, for snapshots.
   rpc = 3,            ///< Calls of api/rpc.
-  enrol = 4,          ///< One question of a node that has no certificate yet; daemon/members.
-  link = 5,           ///< Calls between servers of two datacenters; daemon/federation.
-  keyed_link = 6,     ///< The same, with TLS under the link's own key after this hello.
+  enrol = 4,       ///< One question of a node that has no certificate yet; daemon/cluster/members.
+  link = 5,        ///< Calls between servers of two datacenters; daemon/cluster/federation.
+  keyed_link = 6,  ///< The same, with TLS under the link's own key after this hello.
 };
 
 constexpr bool is_link(Purpose purpose) {

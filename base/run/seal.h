@@ -2,7 +2,7 @@
 
 /// Seals (encrypts) secrets in the replicated state, so that the state, the log, snapshots and
 /// backups do not reveal them without the key file. Servers share their keys
-/// (daemon/security/acl_reconciler.h). Any thread.
+/// (daemon/cluster/security/acl_reconciler.h). Any thread.
 ///
 /// Uses AES-256-GCM with a nonce derived from the key and the secret: the same secret always gives
 /// the same ciphertext, and different secrets never share a nonce.

@@ -24,7 +24,7 @@
 #include "cli/offline/backup_state.h"
 #include "cli/offline/part/restore_part.h"
 #include "cli/offline/restore.h"
-#include "daemon/backup/state_file.h"
+#include "daemon/operations/backup/state_file.h"
 
 namespace conclave::cli {
 namespace {

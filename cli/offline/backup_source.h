@@ -9,7 +9,7 @@
 #include "base/core/result.h"
 #include "cli/commands/client_flags.h"
 #include "cli/commands/command.h"
-#include "daemon/backup/repository.h"
+#include "daemon/operations/backup/repository.h"
 
 namespace conclave::cli {
 

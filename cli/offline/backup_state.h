@@ -7,7 +7,7 @@
 #include <string>
 
 #include "cli/offline/backup_source.h"
-#include "daemon/backup/replay.h"
+#include "daemon/operations/backup/replay.h"
 
 namespace conclave::cli {
 

@@ -13,8 +13,8 @@
 #include "base/core/printable.h"
 #include "base/core/utc.h"
 #include "cli/offline/backup_state.h"
-#include "daemon/snapshot/access_rows.h"
-#include "daemon/tables/registry.h"
+#include "daemon/core/snapshot/access_rows.h"
+#include "daemon/core/tables/registry.h"
 
 namespace conclave::cli {
 namespace {

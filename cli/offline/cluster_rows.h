@@ -10,8 +10,8 @@
 
 #include "base/run/seal.h"
 #include "cli/offline/backup_source.h"
-#include "daemon/snapshot/snapshot_reader.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/snapshot/snapshot_reader.h"
+#include "daemon/core/store/memory_rows.h"
 
 namespace conclave::cli {
 

@@ -15,11 +15,11 @@
 #include "base/core/text.h"
 #include "cli/commands/command.h"
 #include "cli/offline/saved_state.h"
-#include "daemon/tables/consul_records.h"
-#include "daemon/tables/etcd/keyspace.h"
-#include "daemon/tables/key.h"
-#include "daemon/tables/kv.h"
-#include "daemon/tables/registry.h"
+#include "daemon/core/tables/consul_records.h"
+#include "daemon/core/tables/etcd/keyspace.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/core/tables/kv.h"
+#include "daemon/core/tables/registry.h"
 
 namespace conclave::cli {
 namespace {

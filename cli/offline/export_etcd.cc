@@ -9,7 +9,7 @@
 #include "base/run/random.h"
 #include "cli/commands/command.h"
 #include "cli/offline/saved_state.h"
-#include "daemon/etcd/snapshot/export.h"
+#include "daemon/ports/etcd/snapshot/export.h"
 
 namespace conclave::cli {
 namespace {

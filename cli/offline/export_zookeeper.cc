@@ -19,13 +19,13 @@
 #include "cli/commands/command.h"
 #include "cli/commands/import/zookeeper/snapshot_format.h"
 #include "cli/offline/saved_state.h"
-#include "daemon/state/restore/restamping.h"
-#include "daemon/store/memory_rows.h"
-#include "daemon/tables/key.h"
-#include "daemon/tables/meta.h"
-#include "daemon/tables/row.h"
-#include "daemon/tables/zookeeper/clients.h"
-#include "daemon/tables/zookeeper/nodes.h"
+#include "daemon/core/state/restore/restamping.h"
+#include "daemon/core/store/memory_rows.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/core/tables/meta.h"
+#include "daemon/core/tables/row.h"
+#include "daemon/core/tables/zookeeper/clients.h"
+#include "daemon/core/tables/zookeeper/nodes.h"
 
 namespace conclave::cli {
 namespace {

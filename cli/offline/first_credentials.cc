@@ -11,9 +11,9 @@
 #include "base/net/tls/certificates.h"
 #include "base/run/file.h"
 #include "base/run/random.h"
-#include "daemon/security/certification.h"
-#include "daemon/tables/acl.h"
-#include "daemon/tables/single_rows.h"
+#include "daemon/cluster/security/certification.h"
+#include "daemon/core/tables/acl.h"
+#include "daemon/core/tables/single_rows.h"
 
 namespace conclave::cli {
 namespace {

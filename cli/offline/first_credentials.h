@@ -7,7 +7,7 @@
 
 #include "base/run/seal.h"
 #include "cli/offline/node_security.h"
-#include "daemon/state/restore/restamping.h"
+#include "daemon/core/state/restore/restamping.h"
 
 namespace conclave::cli {
 

@@ -15,8 +15,8 @@
 #include "base/core/text.h"
 #include "cli/commands/command.h"
 #include "cli/offline/saved_state.h"
-#include "daemon/tables/kv.h"
-#include "daemon/tables/registry.h"
+#include "daemon/core/tables/kv.h"
+#include "daemon/core/tables/registry.h"
 
 namespace conclave::cli {
 namespace {

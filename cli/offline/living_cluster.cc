@@ -20,7 +20,7 @@
 #include "cli/commands/polling.h"
 #include "cli/offline/cluster_rows.h"
 #include "cli/offline/staged_files.h"
-#include "daemon/members/history/lookout.h"
+#include "daemon/cluster/members/history/lookout.h"
 #include "raft/wal/recovery.h"
 
 namespace conclave::cli {

@@ -1,7 +1,8 @@
 #pragma once
 
-/// Applies the rule for a new history (daemon/members/history/rule.h) before a command writes one.
-/// Blocking: up to 70 s if the backups are that recent, since an idle cluster ships once a minute.
+/// Applies the rule for a new history (daemon/cluster/members/history/rule.h) before a command
+/// writes one. Blocking: up to 70 s if the backups are that recent, since an idle cluster ships
+/// once a minute.
 
 #include <cstdint>
 #include <string>
@@ -9,7 +10,7 @@
 
 #include "cli/offline/backup_source.h"
 #include "cli/offline/node_security.h"
-#include "daemon/members/history/note.h"
+#include "daemon/cluster/members/history/note.h"
 
 namespace conclave::cli {
 

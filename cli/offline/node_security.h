@@ -13,7 +13,7 @@
 #include <string>
 
 #include "base/core/result.h"
-#include "daemon/security/security_records.h"
+#include "daemon/cluster/security/security_records.h"
 
 namespace conclave::cli {
 

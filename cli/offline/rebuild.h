@@ -25,7 +25,7 @@
 #include "cli/offline/living_cluster.h"
 #include "cli/offline/staged_files.h"
 #include "cli/offline/succession.h"
-#include "daemon/store/store.h"
+#include "daemon/core/store/store.h"
 #include "raft/core/types.h"
 #include "raft/wal/recovery.h"
 

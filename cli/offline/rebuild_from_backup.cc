@@ -14,11 +14,11 @@
 #include "cli/offline/backup_state.h"
 #include "cli/offline/saved_state.h"
 #include "cli/offline/staged_files.h"
-#include "daemon/members/history/lookout.h"
-#include "daemon/request/authorization/restored_access.h"
-#include "daemon/request/authorization/restored_objects.h"
-#include "daemon/snapshot/access_rows.h"
-#include "daemon/tables/single_rows.h"
+#include "daemon/cluster/members/history/lookout.h"
+#include "daemon/core/request/authorization/restored_access.h"
+#include "daemon/core/request/authorization/restored_objects.h"
+#include "daemon/core/snapshot/access_rows.h"
+#include "daemon/core/tables/single_rows.h"
 
 namespace conclave::cli {
 namespace {

@@ -18,7 +18,7 @@
 #include "cli/offline/node_security.h"
 #include "cli/offline/rebuild.h"
 #include "cli/offline/salvage.h"
-#include "daemon/backup/destination.h"
+#include "daemon/operations/backup/destination.h"
 
 namespace conclave::cli {
 namespace {

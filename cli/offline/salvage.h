@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/core/result.h"
-#include "daemon/store/store.h"
+#include "daemon/core/store/store.h"
 
 namespace conclave::cli {
 

@@ -10,8 +10,8 @@
 
 #include "api/formats/archive/archive_reader.h"
 #include "cli/commands/progress.h"
-#include "daemon/snapshot/snapshot_reader.h"
-#include "daemon/tables/registry.h"
+#include "daemon/core/snapshot/snapshot_reader.h"
+#include "daemon/core/tables/registry.h"
 
 namespace conclave::cli {
 namespace {

@@ -12,7 +12,7 @@
 #include "base/core/result.h"
 #include "base/run/file.h"
 #include "cli/commands/command.h"
-#include "daemon/consul_snapshot/record_stream.h"
+#include "daemon/core/consul_snapshot/record_stream.h"
 
 namespace conclave::cli {
 

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "base/run/clock.h"
-#include "daemon/snapshot/generation_build.h"
-#include "daemon/snapshot/restamped_rows.h"
-#include "daemon/store/set_aside.h"
+#include "daemon/core/snapshot/generation_build.h"
+#include "daemon/core/snapshot/restamped_rows.h"
+#include "daemon/core/store/set_aside.h"
 
 namespace conclave::cli {
 namespace {

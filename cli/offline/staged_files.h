@@ -8,8 +8,8 @@
 
 #include "base/run/file.h"
 #include "cli/commands/progress.h"
-#include "daemon/snapshot/row_source.h"
-#include "daemon/state/restore/restamping.h"
+#include "daemon/core/snapshot/row_source.h"
+#include "daemon/core/state/restore/restamping.h"
 #include "raft/wal/writer.h"
 
 namespace conclave::cli {

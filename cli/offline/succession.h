@@ -13,7 +13,7 @@
 #include "api/model/backup.h"
 #include "base/run/seal.h"
 #include "cli/commands/flags.h"
-#include "daemon/state/restore/restamping.h"
+#include "daemon/core/state/restore/restamping.h"
 #include "raft/wal/writer.h"
 
 namespace conclave::cli {

@@ -23,7 +23,7 @@
 #include "cli/setup/run_to_end.h"
 #include "cli/setup/summary.h"
 #include "cli/wrapper/own_address.h"
-#include "daemon/security/join_token.h"
+#include "daemon/cluster/security/join_token.h"
 
 namespace conclave::cli::setup {
 namespace {

@@ -1,15 +1,16 @@
-// The facts for `doctor` that come from the core and from the ports (daemon/problems/facts.h).
+// The facts for `doctor` that come from the core and from the ports
+// (daemon/operations/problems/facts.h).
 
 #include "daemon/server/server.h"
 
 #include <vector>
 
 #include "base/run/run_on.h"
-#include "daemon/etcd/service/browsing.h"
-#include "daemon/http/context.h"
-#include "daemon/problems/loopback.h"
-#include "daemon/replica/replica.h"
-#include "daemon/zookeeper/service/browsing.h"
+#include "daemon/core/replica/replica.h"
+#include "daemon/operations/problems/loopback.h"
+#include "daemon/ports/etcd/service/browsing.h"
+#include "daemon/ports/http/context.h"
+#include "daemon/ports/zookeeper/service/browsing.h"
 
 namespace conclave::daemon {
 namespace {

@@ -11,13 +11,13 @@
 #include "base/run/run_on.h"
 #include "base/run/run_together.h"
 #include "base/run/stall_meter.h"
-#include "daemon/dns/store_directory.h"
-#include "daemon/http/federation/routing.h"
-#include "daemon/http/lock_calls.h"
-#include "daemon/http/routes.h"
-#include "daemon/locks/wait_queues.h"
-#include "daemon/request/contact.h"
+#include "daemon/core/request/contact.h"
+#include "daemon/ports/dns/store_directory.h"
+#include "daemon/ports/http/federation/routing.h"
+#include "daemon/ports/http/lock_calls.h"
+#include "daemon/ports/http/routes.h"
 #include "daemon/server/server.h"
+#include "daemon/services/locks/wait_queues.h"
 
 namespace conclave::daemon {
 namespace {

@@ -9,9 +9,9 @@
 
 #include "api/codec/json_string.h"
 #include "base/core/printable.h"
-#include "daemon/store/damage.h"
-#include "daemon/tables/changes.h"
-#include "daemon/tables/meta.h"
+#include "daemon/core/store/damage.h"
+#include "daemon/core/tables/changes.h"
+#include "daemon/core/tables/meta.h"
 
 namespace conclave::daemon {
 namespace {

@@ -12,17 +12,17 @@
 
 #include "base/run/metric_families.h"
 #include "base/run/metrics.h"
-#include "daemon/read/activity_counts.h"
-#include "daemon/read/lock_times.h"
-#include "daemon/read/state_counts.h"
-#include "daemon/store/step_thread.h"
-#include "daemon/store/store.h"
-#include "daemon/subsystem/subsystem.h"
+#include "daemon/core/read/activity_counts.h"
+#include "daemon/core/read/lock_times.h"
+#include "daemon/core/read/state_counts.h"
+#include "daemon/core/store/step_thread.h"
+#include "daemon/core/store/store.h"
+#include "daemon/operations/subsystem/subsystem.h"
 
 namespace conclave::daemon {
 
-/// The metrics of locks, queues, jobs and services (daemon/read/activity_counts.h). All functions
-/// are called on one thread, which may block.
+/// The metrics of locks, queues, jobs and services (daemon/core/read/activity_counts.h). All
+/// functions are called on one thread, which may block.
 class ActivityGauges {
  public:
   ActivityGauges(Metrics& metrics, const Clock& clock);

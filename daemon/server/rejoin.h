@@ -53,7 +53,7 @@ using Quarantine = std::function<void(const std::string& reason)>;
 Quarantine quarantine_by(std::string data_dir, std::function<void(const std::string&)> give_up);
 bool is_quarantined(const std::string& data_dir);
 /// From now on, damage that a read finds leads to quarantine and an immediate restart, unless the
-/// last verification ended in a disagreement (daemon/store/damage.h).
+/// last verification ended in a disagreement (daemon/core/store/damage.h).
 void quarantine_on_damage(std::string data_dir);
 /// Replaces this process by a new run of the same program with the same arguments, so that healing
 /// needs no supervisor. Stops the log. Returns only if that fails.

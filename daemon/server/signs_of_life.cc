@@ -1,4 +1,4 @@
-// Where a server looks for a living cluster (daemon/members/history/guard.h).
+// Where a server looks for a living cluster (daemon/cluster/members/history/guard.h).
 
 #include <fmt/format.h>
 
@@ -7,12 +7,12 @@
 #include "base/core/epoch.h"
 #include "base/core/utc.h"
 #include "base/run/blocking/detached_call.h"
-#include "daemon/backup/guarded_store.h"
-#include "daemon/backup/plan.h"
-#include "daemon/backup/repository.h"
-#include "daemon/members/history/lookout.h"
+#include "daemon/cluster/members/history/lookout.h"
+#include "daemon/core/tables/single_rows.h"
+#include "daemon/operations/backup/guarded_store.h"
+#include "daemon/operations/backup/plan.h"
+#include "daemon/operations/backup/repository.h"
 #include "daemon/server/server.h"
-#include "daemon/tables/single_rows.h"
 
 namespace conclave::daemon {
 namespace {

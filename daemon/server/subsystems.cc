@@ -1,12 +1,12 @@
 #include "daemon/server/subsystems.h"
 
-#include "daemon/backup/backups.h"
-#include "daemon/clients/directory.h"
+#include "daemon/operations/backup/backups.h"
+#include "daemon/operations/clients/directory.h"
+#include "daemon/operations/space/file_shrinker.h"
+#include "daemon/operations/space/keyspace_meter.h"
+#include "daemon/operations/trends/trends.h"
+#include "daemon/operations/verification/verifier.h"
 #include "daemon/server/rejoin.h"
-#include "daemon/space/file_shrinker.h"
-#include "daemon/space/keyspace_meter.h"
-#include "daemon/trends/trends.h"
-#include "daemon/verification/verifier.h"
 
 namespace conclave::daemon {
 namespace {

@@ -1,15 +1,15 @@
 #pragma once
 
-/// The features of a server (daemon/subsystem/subsystem.h). Main thread.
+/// The features of a server (daemon/operations/subsystem/subsystem.h). Main thread.
 
 #include <functional>
 #include <memory>
 #include <utility>
 #include <vector>
 
-#include "daemon/problems/examiner.h"
+#include "daemon/operations/problems/examiner.h"
+#include "daemon/operations/subsystem/subsystem.h"
 #include "daemon/server/options.h"
-#include "daemon/subsystem/subsystem.h"
 
 namespace conclave::daemon {
 

@@ -27,7 +27,7 @@ class Host {
   Host(const Host&) = delete;
   Host& operator=(const Host&) = delete;
 
-  /// Call this every Options::tick_ms. daemon/replica and the simulator do.
+  /// Call this every Options::tick_ms. daemon/core/replica and the simulator do.
   void tick();
   void receive(Message message);
   /// Applies the entries that are known to be committed, then starts. The only server of a cluster

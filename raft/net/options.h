@@ -23,7 +23,7 @@ struct PeerLinkOptions {
   std::uint32_t urgent_messages_max = 1'024;
   std::uint32_t bulk_messages_max = 1'024;
   std::uint64_t bulk_bytes_max = 32 << 20;
-  /// Limit for one message: larger than any entry (daemon/replica/command_size.h) and any
+  /// Limit for one message: larger than any entry (daemon/core/replica/command_size.h) and any
   /// chunk of a snapshot. Releases up to 0.3.0 take 8 MiB.
   std::uint32_t frame_bytes_max = 16 << 20;
   /// Connections for snapshots, and those to servers that are not members, are closed when idle for

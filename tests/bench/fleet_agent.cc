@@ -12,7 +12,7 @@
 #include "base/run/log.h"
 #include "base/run/random.h"
 #include "base/run/sleep.h"
-#include "daemon/members/leases/lease_rule.h"
+#include "daemon/cluster/members/leases/lease_rule.h"
 
 namespace conclave::bench {
 namespace {

@@ -19,7 +19,7 @@
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
-#include "daemon/members/agent_membership.h"
+#include "daemon/cluster/members/agent_membership.h"
 
 namespace conclave::bench {
 

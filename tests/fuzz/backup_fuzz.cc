@@ -13,8 +13,8 @@
 #include "api/codec/gzip.h"
 #include "api/codec/reader.h"
 #include "base/core/assert.h"
-#include "daemon/backup/incremental.h"
-#include "daemon/backup/plan.h"
+#include "daemon/operations/backup/incremental.h"
+#include "daemon/operations/backup/plan.h"
 #include "tests/fuzz/input.h"
 
 namespace conclave::fuzz::backup_target {

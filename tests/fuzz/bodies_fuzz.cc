@@ -11,8 +11,8 @@
 #include "api/model/kv.h"
 #include "api/model/record.h"
 #include "base/core/assert.h"
-#include "daemon/http/bodies.h"
-#include "daemon/http/parameters.h"
+#include "daemon/ports/http/bodies.h"
+#include "daemon/ports/http/parameters.h"
 #include "tests/fuzz/input.h"
 
 namespace conclave::fuzz::bodies_target {

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "base/core/assert.h"
-#include "daemon/consul_snapshot/import.h"
-#include "daemon/snapshot/restamped_rows.h"
+#include "daemon/core/consul_snapshot/import.h"
+#include "daemon/core/snapshot/restamped_rows.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/scratch.h"
 

@@ -14,8 +14,8 @@
 #include "base/run/log.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
-#include "daemon/store/checkpoint_file.h"
-#include "daemon/store/store.h"
+#include "daemon/core/store/checkpoint_file.h"
+#include "daemon/core/store/store.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/scratch.h"
 

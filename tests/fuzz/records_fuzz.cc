@@ -9,7 +9,7 @@
 #include "api/model/member.h"
 #include "api/model/record.h"
 #include "base/core/assert.h"
-#include "daemon/command/command.h"
+#include "daemon/core/command/command.h"
 #include "raft/core/configuration.h"
 #include "tests/fuzz/input.h"
 

@@ -11,9 +11,9 @@
 
 #include "base/core/assert.h"
 #include "base/run/file.h"
-#include "daemon/snapshot/restamped_rows.h"
-#include "daemon/snapshot/snapshot_reader.h"
-#include "daemon/store/row_frame.h"
+#include "daemon/core/snapshot/restamped_rows.h"
+#include "daemon/core/snapshot/snapshot_reader.h"
+#include "daemon/core/store/row_frame.h"
 #include "tests/fuzz/input.h"
 
 namespace conclave::fuzz::snapshot_target {

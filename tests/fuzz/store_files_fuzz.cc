@@ -10,10 +10,10 @@
 #include "base/core/assert.h"
 #include "base/core/bytes.h"
 #include "base/core/crc32c.h"
-#include "daemon/store/checkpoint_file.h"
-#include "daemon/store/environment.h"
-#include "daemon/store/generation.h"
-#include "daemon/store/row_frame.h"
+#include "daemon/core/store/checkpoint_file.h"
+#include "daemon/core/store/environment.h"
+#include "daemon/core/store/generation.h"
+#include "daemon/core/store/row_frame.h"
 #include "tests/fuzz/input.h"
 
 namespace conclave::fuzz::store_files_target {

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "base/core/assert.h"
+#include "daemon/operations/subsystem/subsystem.h"
 #include "daemon/server/consensus.h"
-#include "daemon/subsystem/subsystem.h"
 
 namespace conclave::daemon {
 

@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "daemon/store/store.h"
+#include "daemon/core/store/store.h"
 
 namespace conclave::daemon {
 

@@ -3,7 +3,7 @@
 import re
 from fnmatch import fnmatchcase
 
-from tree import SYSTEM_INCLUDE, code_of, folder_of
+from tree import SYSTEM_INCLUDE, code_of, folder_of, target_of
 
 # What makes a decision depend on more than its input, by the words that would bring it in.
 IMPURE = [
@@ -149,7 +149,7 @@ def cmake_deps(text):
 
 
 def cmake_agrees(tree, layers):
-    targets = {folder.replace("/", "_"): folder for folder in layers.lines}
+    targets = {target_of(folder): folder for folder in layers.lines}
     for folder in layers.lines:
         list_file = f"{folder}/CMakeLists.txt"
         if not tree.exists(list_file):
@@ -164,4 +164,4 @@ def cmake_agrees(tree, layers):
                     for included in tree.includes(path)}
         # A folder of which only options.h may be included must not be linked.
         for other in sorted((included & layers.allowed_folders(folder)) - {folder} - linked):
-            yield f"{list_file}: {folder} includes {other}; add {other.replace('/', '_')} to DEPS"
+            yield f"{list_file}: {folder} includes {other}; add {target_of(other)} to DEPS"

@@ -1,12 +1,13 @@
-"""Protocols reach the state and the log only through the request path (daemon/request/path.h)."""
+"""Protocols reach the state and the log only through daemon/core/request/path.h."""
 
 import re
 
 from tree import TOP_FOLDERS, code_of
 
-CODECS = ("daemon/http/", "daemon/dns/", "daemon/etcd/server/", "daemon/zookeeper/server/")
-SERVICES = ("daemon/http/", "daemon/acl/", "daemon/locks/", "daemon/stream/", "daemon/etcd/",
-            "daemon/zookeeper/", "daemon/agentless/")
+CODECS = ("daemon/ports/http/", "daemon/ports/dns/", "daemon/ports/etcd/server/",
+          "daemon/ports/zookeeper/server/")
+SERVICES = ("daemon/ports/http/", "daemon/ports/etcd/", "daemon/ports/zookeeper/",
+            "daemon/services/")
 # A subsystem has its HTTP handlers in a file of this name.
 HANDLERS = "/handlers.cc"
 UNCHECKED = re.compile(r"\bwhole_state\b|\bGuard::open\b")

@@ -3,7 +3,7 @@
 import os
 import re
 
-from tree import folder_of
+from tree import folder_of, target_of
 
 # Any name in the statement may be a module, as in "from package import (one, other)".
 IMPORT = re.compile(r"^ *(?:from [\w.]+ )?import (?:\([^)]*\)|[\w., ]+)", re.MULTILINE)
@@ -67,7 +67,7 @@ def unrun_programs(tree):
 
 def test_folders(tree):
     """A test folder is named after the library it tests, and has a list file."""
-    targets = {folder.replace("/", "_") for folder in map(folder_of, tree.paths) if folder}
+    targets = {target_of(folder) for folder in map(folder_of, tree.paths) if folder}
     for path in tree.paths:
         parts = path.split("/")
         if parts[:2] == ["tests", "unit"] and len(parts) > 3 and parts[2] not in targets:

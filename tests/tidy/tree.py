@@ -7,7 +7,9 @@ import subprocess
 SKIPPED_FOLDERS = {".git", "build", "node_modules", "__pycache__"}
 TOP_FOLDERS = ("base", "raft", "api", "daemon", "agent", "cli")
 # Folders that are no library themselves, but have one in each subfolder.
-GROUPS = ("api/cloud", "api/formats", "cli/agent", "daemon/etcd", "daemon/zookeeper")
+GROUPS = ("api/cloud", "api/formats", "cli/agent", "daemon/core", "daemon/ports",
+          "daemon/ports/etcd", "daemon/ports/zookeeper", "daemon/services", "daemon/cluster",
+          "daemon/operations")
 # Code in other languages, which is no part of the program.
 CLIENTS = "api/clients/"
 INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)
@@ -74,5 +76,12 @@ def folder_of(path):
     if path.startswith(CLIENTS):
         return None
     parts = path.split("/")
-    depth = 3 if "/".join(parts[:2]) in GROUPS else 2
+    depth = 2
+    while depth < len(parts) and "/".join(parts[:depth]) in GROUPS:
+        depth += 1
     return "/".join(parts[:depth]) if len(parts) > depth and parts[0] in TOP_FOLDERS else None
+
+
+def target_of(folder: str) -> str:
+    """Returns the name that conclave_library() gives to the folder's target."""
+    return re.sub(r"^daemon/[a-z]+/", "daemon/", folder).replace("/", "_")

@@ -28,8 +28,8 @@
 #include "cli/agent/config/settings.h"
 #include "cli/agent/config/watches.h"
 #include "cli/agent/discover/source.h"
-#include "daemon/replica/options.h"
-#include "daemon/request/options.h"
+#include "daemon/core/replica/options.h"
+#include "daemon/core/request/options.h"
 
 namespace conclave::cli {
 

@@ -35,7 +35,7 @@
 #include "cli/agent/process/telemetry/node_metrics.h"
 #include "cli/agent/process/telemetry/statsd.h"
 #include "cli/commands/reload_report.h"
-#include "daemon/members/history/note.h"
+#include "daemon/cluster/members/history/note.h"
 #include "daemon/server/rejoin.h"
 
 namespace conclave::cli {

@@ -12,11 +12,11 @@
 #include "base/run/random.h"
 #include "base/run/sleep.h"
 #include "cli/agent/process/security/enrol.h"
-#include "daemon/members/history/lookout.h"
-#include "daemon/members/leases/lease_rule.h"
-#include "daemon/members/reconcile.h"
-#include "daemon/replica/call_leader.h"
-#include "daemon/security/keyring_changes.h"
+#include "daemon/cluster/members/history/lookout.h"
+#include "daemon/cluster/members/leases/lease_rule.h"
+#include "daemon/cluster/members/reconcile.h"
+#include "daemon/cluster/security/keyring_changes.h"
+#include "daemon/core/replica/call_leader.h"
 
 namespace conclave::cli {
 namespace {

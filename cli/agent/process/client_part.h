@@ -26,7 +26,7 @@
 #include "cli/agent/process/options.h"
 #include "cli/agent/process/security/certificate_renewer.h"
 #include "cli/agent/process/security/tls_part.h"
-#include "daemon/members/agent_membership.h"
+#include "daemon/cluster/members/agent_membership.h"
 
 namespace conclave::cli {
 

@@ -8,8 +8,8 @@
 #include "agent/link/link.h"
 #include "api/rest/router.h"
 #include "cli/agent/process/role.h"
-#include "daemon/problems/monitor.h"
-#include "daemon/problems/node_sampler.h"
+#include "daemon/operations/problems/monitor.h"
+#include "daemon/operations/problems/node_sampler.h"
 
 namespace conclave::cli {
 

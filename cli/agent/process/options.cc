@@ -11,7 +11,7 @@
 #include "base/core/version.h"
 #include "base/net/wildcard.h"
 #include "cli/agent/process/join_names.h"
-#include "daemon/tables/registry.h"
+#include "daemon/core/tables/registry.h"
 
 namespace conclave::cli {
 namespace {

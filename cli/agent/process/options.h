@@ -12,12 +12,12 @@
 #include "base/core/result.h"
 #include "base/net/listener.h"
 #include "cli/agent/config/agent_config.h"
-#include "daemon/federation/parts.h"
-#include "daemon/http/context.h"
-#include "daemon/members/server_lookup.h"
-#include "daemon/request/large_reads.h"
-#include "daemon/security/security_records.h"
-#include "daemon/store/store.h"
+#include "daemon/cluster/federation/parts.h"
+#include "daemon/cluster/members/server_lookup.h"
+#include "daemon/cluster/security/security_records.h"
+#include "daemon/core/request/large_reads.h"
+#include "daemon/core/store/store.h"
+#include "daemon/ports/http/context.h"
 #include "raft/core/options.h"
 
 namespace conclave::cli {

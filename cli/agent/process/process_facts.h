@@ -6,7 +6,7 @@
 
 #include "cli/agent/config/agent_config.h"
 #include "cli/agent/process/security/tls_part.h"
-#include "daemon/problems/node_facts.h"
+#include "daemon/operations/problems/node_facts.h"
 
 namespace conclave::cli {
 

@@ -1,5 +1,5 @@
-// `conclave once`: runs a command on one host, once per period. See daemon/state/locks/once.h for
-// the rules.
+// `conclave once`: runs a command on one host, once per period. See daemon/core/state/locks/once.h
+// for the rules.
 
 #include "api/model/once.h"
 

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "daemon/state/restore/part.h"
+#include "daemon/core/state/restore/part.h"
 
 namespace conclave::cli {
 

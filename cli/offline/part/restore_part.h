@@ -10,7 +10,7 @@
 #include "base/run/file.h"
 #include "cli/commands/cluster/restore_ends.h"
 #include "cli/commands/command.h"
-#include "daemon/state/restore/part.h"
+#include "daemon/core/state/restore/part.h"
 
 namespace conclave::cli {
 

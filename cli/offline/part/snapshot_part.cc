@@ -7,13 +7,13 @@
 #include "api/zookeeper/path.h"
 #include "base/run/random.h"
 #include "cli/offline/saved_state.h"
-#include "daemon/consul_snapshot/import.h"
-#include "daemon/snapshot/snapshot_reader.h"
-#include "daemon/state/restore/restamping.h"
-#include "daemon/store/memory_rows.h"
-#include "daemon/tables/etcd/keyspace.h"
-#include "daemon/tables/registry.h"
-#include "daemon/tables/row.h"
+#include "daemon/core/consul_snapshot/import.h"
+#include "daemon/core/snapshot/snapshot_reader.h"
+#include "daemon/core/state/restore/restamping.h"
+#include "daemon/core/store/memory_rows.h"
+#include "daemon/core/tables/etcd/keyspace.h"
+#include "daemon/core/tables/registry.h"
+#include "daemon/core/tables/row.h"
 
 namespace conclave::cli {
 namespace {

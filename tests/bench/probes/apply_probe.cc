@@ -17,10 +17,10 @@
 #include "base/run/log.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
-#include "daemon/command/command.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/store.h"
-#include "daemon/tables/registry.h"
+#include "daemon/core/command/command.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/store.h"
+#include "daemon/core/tables/registry.h"
 #include "tests/bench/machine.h"
 
 namespace conclave::daemon {

@@ -1,6 +1,6 @@
-/// bench_http_probe: api/http and daemon/request without a store, to measure the HTTP layer alone
-/// and the cost of a parked query. GET returns 300 bytes; GET with ?index stays parked after the
-/// first answer; PUT returns true.
+/// bench_http_probe: api/http and daemon/core/request without a store, to measure the HTTP layer
+/// alone and the cost of a parked query. GET returns 300 bytes; GET with ?index stays parked after
+/// the first answer; PUT returns true.
 
 #include <arpa/inet.h>
 #include <fmt/format.h>

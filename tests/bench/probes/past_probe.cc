@@ -18,12 +18,12 @@
 #include "base/run/log.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
-#include "daemon/command/command.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/store.h"
-#include "daemon/tables/history/history.h"
-#include "daemon/tables/kv.h"
-#include "daemon/tables/meta.h"
+#include "daemon/core/command/command.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/store.h"
+#include "daemon/core/tables/history/history.h"
+#include "daemon/core/tables/kv.h"
+#include "daemon/core/tables/meta.h"
 
 namespace conclave::daemon {
 

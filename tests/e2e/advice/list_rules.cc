@@ -4,7 +4,7 @@
 #include <iostream>
 
 #include "cli/commands/diagnose/host_rules.h"
-#include "daemon/problems/evaluate.h"
+#include "daemon/operations/problems/evaluate.h"
 
 int main() {
   namespace problems = conclave::daemon::problems;

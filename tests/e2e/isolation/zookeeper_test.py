@@ -1,5 +1,5 @@
 """Large work of ZooKeeper's clients on a real server. Oracle: docs/reference/zookeeper.md. The unit
-tests of daemon/zookeeper/connection count its steps."""
+tests of daemon/ports/zookeeper/connection count its steps."""
 
 import unittest
 

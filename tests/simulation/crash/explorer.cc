@@ -15,7 +15,7 @@
 
 #include "base/core/assert.h"
 #include "base/run/file.h"
-#include "daemon/store/generation.h"
+#include "daemon/core/store/generation.h"
 #include "raft/wal/recovery.h"
 #include "raft/wal/segment_files.h"
 #include "tests/simulation/crash/disk_model.h"

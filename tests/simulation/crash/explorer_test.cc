@@ -9,9 +9,9 @@
 #include <iostream>
 
 #include "base/run/log.h"
-#include "daemon/store/checkpointer.h"
-#include "daemon/store/environment.h"
-#include "daemon/store/generation_builder.h"
+#include "daemon/core/store/checkpointer.h"
+#include "daemon/core/store/environment.h"
+#include "daemon/core/store/generation_builder.h"
 #include "tests/simulation/crash/recorder.h"
 
 namespace conclave::crash {

@@ -6,8 +6,8 @@
 #include "base/core/bytes.h"
 #include "base/core/hash.h"
 #include "base/core/text.h"
-#include "daemon/snapshot/stream.h"
-#include "daemon/store/row_frame.h"
+#include "daemon/core/snapshot/stream.h"
+#include "daemon/core/store/row_frame.h"
 #include "raft/core/configuration.h"
 #include "tests/simulation/crash/recorder.h"
 

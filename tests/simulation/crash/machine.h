@@ -16,9 +16,9 @@
 #include "base/core/rng.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
-#include "daemon/snapshot/snapshots.h"
-#include "daemon/store/memory_rows.h"
-#include "daemon/store/store.h"
+#include "daemon/core/snapshot/snapshots.h"
+#include "daemon/core/store/memory_rows.h"
+#include "daemon/core/store/store.h"
 #include "raft/wal/wal.h"
 
 namespace conclave::crash {

@@ -1,6 +1,6 @@
 #include <fmt/format.h>
 
-#include "daemon/tables/kv.h"
+#include "daemon/core/tables/kv.h"
 #include "tests/simulation/sim/keyspace/checks.h"
 #include "tests/simulation/sim/mutant.h"
 #include "tests/simulation/sim/world.h"

@@ -60,7 +60,7 @@ struct SimDisk {
   /// A snapshot took the place of the state, maybe ahead of the log.
   void release(raft::Index through);
   void crash(Rng& rng);
-  /// What raft/wal and daemon/store find at start, after the log was adapted to the state.
+  /// What raft/wal and daemon/core/store find at start, after the log was adapted to the state.
   raft::InitialState recover();
   /// Damages an acknowledged entry above the checkpoint and below the last batch; false if there is
   /// none.

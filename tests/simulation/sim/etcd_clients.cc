@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "base/core/thresholds.h"
-#include "daemon/state/etcd/writer.h"
+#include "daemon/core/state/etcd/writer.h"
 #include "tests/simulation/sim/keyspace/checks.h"
 #include "tests/simulation/sim/mutant.h"
 

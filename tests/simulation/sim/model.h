@@ -9,7 +9,7 @@
 #include <set>
 #include <string>
 
-#include "daemon/command/command.h"
+#include "daemon/core/command/command.h"
 #include "tests/simulation/sim/keyspace/model.h"
 #include "tests/simulation/sim/queues.h"
 #include "tests/simulation/sim/tasks.h"

@@ -1,6 +1,6 @@
 #include <fmt/format.h>
 
-#include "daemon/tables/locks.h"
+#include "daemon/core/tables/locks.h"
 #include "tests/simulation/sim/client.h"
 
 /// Fair lock clients: they wait for the lock, write with their fencing token, and release the lock

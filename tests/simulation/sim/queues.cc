@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "daemon/tables/key.h"
-#include "daemon/tables/locks.h"
-#include "daemon/tables/row.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/core/tables/locks.h"
+#include "daemon/core/tables/row.h"
 #include "tests/simulation/sim/observer.h"
 
 namespace conclave::sim {

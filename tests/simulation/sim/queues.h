@@ -1,14 +1,14 @@
 #pragma once
 
-/// Reference model of fair locks (daemon/state/locks/lock.h): a list of all lock requests in
+/// Reference model of fair locks (daemon/core/state/locks/lock.h): a list of all lock requests in
 /// arrival order, rescanned after every change.
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "daemon/command/command.h"
-#include "daemon/store/rows.h"
+#include "daemon/core/command/command.h"
+#include "daemon/core/store/rows.h"
 
 namespace conclave::sim {
 

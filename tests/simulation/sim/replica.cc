@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "base/core/assert.h"
-#include "daemon/read/kv_read.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/tables/etcd/keyspace.h"
-#include "daemon/tables/locks.h"
+#include "daemon/core/read/kv_read.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/tables/etcd/keyspace.h"
+#include "daemon/core/tables/locks.h"
 #include "tests/simulation/sim/mutant.h"
 #include "tests/simulation/sim/server.h"
 #include "tests/simulation/sim/timers.h"
@@ -170,7 +170,7 @@ void SimReplica::watch(std::string key, std::uint64_t index, SimTime wait, Done<
   waiters_.push_back({std::move(key), index, now() + wait, std::move(done)});
 }
 
-/// As daemon/request does: whoever stands on a topic that was touched looks again.
+/// As daemon/core/request does: whoever stands on a topic that was touched looks again.
 void SimReplica::wake(const daemon::ChangeSet& changes) {
   for (auto waiter = waiters_.begin(); waiter != waiters_.end();) {
     const bool touched = std::ranges::any_of(changes.topics, [&](const daemon::Topic& topic) {

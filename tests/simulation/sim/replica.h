@@ -1,9 +1,9 @@
 #pragma once
 
-/// Does what daemon/replica and daemon/request do on a server, in simulated time: proposes
-/// commands, permits reads and wakes watches. Decisions are made by the real objects (Proposals,
-/// ClusterClock, LeaseClock, apply); the coroutines around them are replaced by callbacks. The
-/// leader's timers are real as a whole (timers.h).
+/// Does what daemon/core/replica and daemon/core/request do on a server, in simulated time:
+/// proposes commands, permits reads and wakes watches. Decisions are made by the real objects
+/// (Proposals, ClusterClock, LeaseClock, apply); the coroutines around them are replaced by
+/// callbacks. The leader's timers are real as a whole (timers.h).
 
 #include <deque>
 #include <functional>
@@ -13,11 +13,11 @@
 #include <string>
 #include <vector>
 
-#include "daemon/replica/cluster_clock.h"
-#include "daemon/replica/lease_clock.h"
-#include "daemon/replica/proposals.h"
-#include "daemon/replica/replica.h"
-#include "daemon/state/change_set.h"
+#include "daemon/core/replica/cluster_clock.h"
+#include "daemon/core/replica/lease_clock.h"
+#include "daemon/core/replica/proposals.h"
+#include "daemon/core/replica/replica.h"
+#include "daemon/core/state/change_set.h"
 #include "raft/core/node.h"
 #include "tests/simulation/sim/model.h"
 #include "tests/simulation/sim/timeline.h"

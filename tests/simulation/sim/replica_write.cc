@@ -5,15 +5,15 @@
 
 #include "api/model/record.h"
 #include "base/core/assert.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/tables/key.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/tables/key.h"
 #include "tests/simulation/sim/mutant.h"
 #include "tests/simulation/sim/replica.h"
 #include "tests/simulation/sim/server.h"
 #include "tests/simulation/sim/timers.h"
 #include "tests/simulation/sim/zookeeper/host.h"
 
-/// Proposing and applying, as daemon/replica does it.
+/// Proposing and applying, as daemon/core/replica does it.
 
 namespace conclave::sim {
 

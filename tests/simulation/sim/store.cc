@@ -2,8 +2,8 @@
 
 #include "base/core/assert.h"
 #include "base/core/bytes.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/row_frame.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/row_frame.h"
 #include "tests/simulation/sim/mutant.h"
 
 namespace conclave::sim {

@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include "base/core/result.h"
-#include "daemon/store/rows.h"
+#include "daemon/core/store/rows.h"
 #include "raft/core/configuration.h"
 #include "raft/core/types.h"
 

@@ -1,14 +1,14 @@
 #pragma once
 
-/// Reference model of task queues (daemon/state/locks/queue.h): a list of all tasks in enqueue
+/// Reference model of task queues (daemon/core/state/locks/queue.h): a list of all tasks in enqueue
 /// order, scanned from the front.
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "daemon/command/command.h"
-#include "daemon/store/rows.h"
+#include "daemon/core/command/command.h"
+#include "daemon/core/store/rows.h"
 #include "tests/simulation/sim/queues.h"
 
 namespace conclave::sim {

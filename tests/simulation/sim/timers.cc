@@ -4,7 +4,7 @@
 #include <boost/asio/post.hpp>
 
 #include "base/run/log.h"
-#include "daemon/tables/etcd/leases.h"
+#include "daemon/core/tables/etcd/leases.h"
 #include "tests/simulation/sim/mutant.h"
 #include "tests/simulation/sim/server.h"
 #include "tests/support/rows_snapshot.h"

@@ -1,8 +1,8 @@
 #pragma once
 
-/// Runs the real job runner and the real timers of daemon/expiry on a simulated server. Their loop
-/// has no thread and no timer of the system. It runs only within events of the timeline, so a seed
-/// still decides everything.
+/// Runs the real job runner and the real timers of daemon/core/expiry on a simulated server. Their
+/// loop has no thread and no timer of the system. It runs only within events of the timeline, so a
+/// seed still decides everything.
 
 #include <functional>
 #include <memory>
@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/jobs/runner.h"
-#include "daemon/expiry/timer_kinds.h"
+#include "daemon/core/expiry/timer_kinds.h"
 #include "tests/simulation/sim/replica.h"
 
 namespace conclave::sim {

@@ -14,8 +14,8 @@
 #include <utility>
 #include <vector>
 
-#include "daemon/command/command.h"
-#include "daemon/store/rows.h"
+#include "daemon/core/command/command.h"
+#include "daemon/core/store/rows.h"
 #include "raft/core/types.h"
 #include "tests/simulation/sim/model.h"
 #include "tests/simulation/sim/timeline.h"

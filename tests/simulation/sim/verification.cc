@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <limits>
 
-#include "daemon/verification/digest.h"
-#include "daemon/verification/report.h"
+#include "daemon/operations/verification/digest.h"
+#include "daemon/operations/verification/report.h"
 #include "tests/simulation/sim/mutant.h"
 #include "tests/simulation/sim/world.h"
 

@@ -142,8 +142,8 @@ void World::deliver(const Process& from, std::size_t to, raft::Message message) 
   if (!receiver.runs()) return;
   SimServer& sender = outside_.server(from.number);
   if (gate_.lets_in(from, receiver)) {
-    // A copy that reaches its original ends by itself (daemon/members/cluster_join.cc). Those of
-    // run() go on talking all the same, but nobody looks for them.
+    // A copy that reaches its original ends by itself (daemon/cluster/members/cluster_join.cc).
+    // Those of run() go on talking all the same, but nobody looks for them.
     const bool is_copy = from.number >= servers_.size();
     if (!is_copy || moves_) receiver.book().prove(sender.id(), from.incarnation, from.address);
     return receiver.receive(std::move(message));

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "daemon/verification/judge.h"
+#include "daemon/operations/verification/judge.h"
 #include "tests/simulation/sim/client.h"
 #include "tests/simulation/sim/gate.h"
 #include "tests/simulation/sim/server.h"

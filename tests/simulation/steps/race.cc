@@ -6,14 +6,14 @@
 #include <vector>
 
 #include "base/core/thresholds.h"
-#include "daemon/state/restore/restamping.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/memory_rows.h"
-#include "daemon/tables/deadlines.h"
-#include "daemon/tables/etcd/keyspace.h"
-#include "daemon/tables/key.h"
-#include "daemon/tables/removal_guard.h"
-#include "daemon/tables/row.h"
+#include "daemon/core/state/restore/restamping.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/memory_rows.h"
+#include "daemon/core/tables/deadlines.h"
+#include "daemon/core/tables/etcd/keyspace.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/core/tables/removal_guard.h"
+#include "daemon/core/tables/row.h"
 #include "tests/simulation/steps/views.h"
 #include "tests/simulation/steps/workload.h"
 

@@ -8,8 +8,8 @@
 #include <set>
 #include <string>
 
-#include "daemon/command/feature_level.h"
-#include "daemon/tables/jobs.h"
+#include "daemon/core/command/feature_level.h"
+#include "daemon/core/tables/jobs.h"
 
 namespace conclave::daemon::steps {
 

@@ -5,14 +5,14 @@
 #include <array>
 
 #include "base/core/printable.h"
-#include "daemon/state/restore/part.h"
-#include "daemon/tables/etcd/versions.h"
-#include "daemon/tables/key.h"
-#include "daemon/tables/kv.h"
-#include "daemon/tables/locks.h"
-#include "daemon/tables/queues.h"
-#include "daemon/tables/row.h"
-#include "daemon/tables/zookeeper/nodes.h"
+#include "daemon/core/state/restore/part.h"
+#include "daemon/core/tables/etcd/versions.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/core/tables/kv.h"
+#include "daemon/core/tables/locks.h"
+#include "daemon/core/tables/queues.h"
+#include "daemon/core/tables/row.h"
+#include "daemon/core/tables/zookeeper/nodes.h"
 
 namespace conclave::daemon::steps {
 namespace {

@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
-#include "daemon/command/outcome.h"
-#include "daemon/state/change_set.h"
-#include "daemon/store/rows.h"
+#include "daemon/core/command/outcome.h"
+#include "daemon/core/state/change_set.h"
+#include "daemon/core/store/rows.h"
 
 namespace conclave::daemon::steps {
 

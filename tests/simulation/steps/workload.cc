@@ -3,11 +3,11 @@
 #include <string>
 #include <vector>
 
-#include "daemon/tables/key.h"
-#include "daemon/tables/locks.h"
-#include "daemon/tables/queues.h"
-#include "daemon/tables/row.h"
-#include "daemon/tables/zookeeper/clients.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/core/tables/locks.h"
+#include "daemon/core/tables/queues.h"
+#include "daemon/core/tables/row.h"
+#include "daemon/core/tables/zookeeper/clients.h"
 
 namespace conclave::daemon::steps {
 namespace {

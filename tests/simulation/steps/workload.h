@@ -3,8 +3,8 @@
 /// Draws commands on so few names that they often meet each other's removals.
 
 #include "base/core/rng.h"
-#include "daemon/command/command.h"
-#include "daemon/store/rows.h"
+#include "daemon/core/command/command.h"
+#include "daemon/core/store/rows.h"
 
 namespace conclave::daemon::steps {
 

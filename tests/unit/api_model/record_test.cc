@@ -10,7 +10,7 @@
 
 #include "base/core/rng.h"
 #include "base/core/text.h"
-#include "daemon/command/command.h"
+#include "daemon/core/command/command.h"
 
 namespace conclave {
 namespace {

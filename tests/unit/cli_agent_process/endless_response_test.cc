@@ -21,7 +21,7 @@
 #include "base/net/listener.h"
 #include "base/run/loop_thread.h"
 #include "base/run/sleep.h"
-#include "daemon/http/forwarding.h"
+#include "daemon/ports/http/forwarding.h"
 #include "daemon/server/in_process_upstream.h"
 #include "tests/unit/api_http/test_server.h"
 

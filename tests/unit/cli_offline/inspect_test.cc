@@ -10,9 +10,9 @@
 
 #include "api/formats/archive/archive_writer.h"
 #include "cli/commands/command.h"
-#include "daemon/snapshot/snapshot_output.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/snapshot/snapshot_output.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/memory_rows.h"
 
 namespace conclave::cli {
 namespace {

@@ -3,12 +3,12 @@
 #include <gtest/gtest.h>
 
 #include "api/model/agentless.h"
-#include "daemon/agentless/definitions.h"
-#include "daemon/state/agentless.h"
-#include "daemon/tables/check_definitions.h"
-#include "daemon/tables/checks.h"
-#include "daemon/tables/nodes.h"
-#include "daemon/tables/services.h"
+#include "daemon/core/state/agentless.h"
+#include "daemon/core/tables/check_definitions.h"
+#include "daemon/core/tables/checks.h"
+#include "daemon/core/tables/nodes.h"
+#include "daemon/core/tables/services.h"
+#include "daemon/services/agentless/definitions.h"
 #include "tests/unit/daemon_state/machine.h"
 
 namespace conclave::daemon::agentless {

@@ -1,4 +1,4 @@
-#include "daemon/agentless/definitions.h"
+#include "daemon/services/agentless/definitions.h"
 
 #include <gtest/gtest.h>
 

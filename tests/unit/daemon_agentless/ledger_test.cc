@@ -1,4 +1,4 @@
-#include "daemon/agentless/ledger.h"
+#include "daemon/services/agentless/ledger.h"
 
 #include <gtest/gtest.h>
 

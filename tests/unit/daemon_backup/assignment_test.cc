@@ -1,4 +1,4 @@
-#include "daemon/backup/assignment.h"
+#include "daemon/operations/backup/assignment.h"
 
 #include <gtest/gtest.h>
 

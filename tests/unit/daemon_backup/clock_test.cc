@@ -5,8 +5,8 @@
 #include <chrono>
 #include <vector>
 
-#include "daemon/backup/backup_clock.h"
-#include "daemon/backup/plan.h"
+#include "daemon/operations/backup/backup_clock.h"
+#include "daemon/operations/backup/plan.h"
 
 namespace conclave::daemon::backup::clock_test {
 namespace {

@@ -1,4 +1,4 @@
-#include "daemon/backup/destination_risk.h"
+#include "daemon/operations/backup/destination_risk.h"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,7 @@
 #include <chrono>
 #include <filesystem>
 
-#include "daemon/backup/repository.h"
+#include "daemon/operations/backup/repository.h"
 
 namespace conclave::daemon::backup {
 namespace {

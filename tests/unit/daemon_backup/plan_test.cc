@@ -1,4 +1,4 @@
-#include "daemon/backup/plan.h"
+#include "daemon/operations/backup/plan.h"
 
 #include <gtest/gtest.h>
 

@@ -11,13 +11,13 @@
 
 #include "api/codec/gzip.h"
 #include "base/core/rng.h"
-#include "daemon/backup/change_log.h"
-#include "daemon/backup/state_file.h"
-#include "daemon/snapshot/backup_rows.h"
-#include "daemon/snapshot/snapshot_output.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/memory_rows.h"
-#include "daemon/store/row_frame.h"
+#include "daemon/core/snapshot/backup_rows.h"
+#include "daemon/core/snapshot/snapshot_output.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/memory_rows.h"
+#include "daemon/core/store/row_frame.h"
+#include "daemon/operations/backup/change_log.h"
+#include "daemon/operations/backup/state_file.h"
 
 namespace conclave::daemon::backup {
 namespace {

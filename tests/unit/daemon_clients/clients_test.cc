@@ -5,9 +5,9 @@
 #include <gtest/gtest.h>
 
 #include "base/run/sharing/slow_log.h"
-#include "daemon/clients/limits.h"
-#include "daemon/clients/pressure.h"
-#include "daemon/clients/usage.h"
+#include "daemon/operations/clients/limits.h"
+#include "daemon/operations/clients/pressure.h"
+#include "daemon/operations/clients/usage.h"
 
 namespace conclave::daemon {
 namespace {

@@ -1,10 +1,10 @@
 // The findings that agents get for their DNS, and when they get new ones.
 
-#include "daemon/dns/store_directory.h"
+#include "daemon/ports/dns/store_directory.h"
 
 #include "agent/dns/finding_record.h"
 #include "api/rpc/forwarded.h"
-#include "daemon/tables/acl.h"
+#include "daemon/core/tables/acl.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
 namespace conclave::daemon {

@@ -1,11 +1,11 @@
 // What DNS finds in a server's state: health, weights, owners of addresses, prepared queries.
 
-#include "daemon/dns/look.h"
+#include "daemon/ports/dns/look.h"
 
 #include <gtest/gtest.h>
 
-#include "daemon/state/state_machine.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/memory_rows.h"
 
 namespace conclave::daemon {
 namespace {

@@ -11,9 +11,9 @@
 #include <utility>
 
 #include "base/core/thresholds.h"
-#include "daemon/etcd/service/feed.h"
-#include "daemon/etcd/service/response_writer.h"
-#include "daemon/state/etcd/writer.h"
+#include "daemon/core/state/etcd/writer.h"
+#include "daemon/ports/etcd/service/feed.h"
+#include "daemon/ports/etcd/service/response_writer.h"
 #include "tests/simulation/sim/keyspace/requests.h"
 #include "tests/unit/daemon_etcd_service/modelled.h"
 

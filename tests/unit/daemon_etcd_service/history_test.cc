@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/core/thresholds.h"
-#include "daemon/state/etcd/writer.h"
-#include "daemon/state/state_machine.h"
+#include "daemon/core/state/etcd/writer.h"
+#include "daemon/core/state/state_machine.h"
 #include "tests/simulation/sim/keyspace/checks.h"
 #include "tests/simulation/sim/keyspace/requests.h"
 #include "tests/unit/daemon_etcd_service/modelled.h"

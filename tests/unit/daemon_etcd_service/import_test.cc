@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/core/thresholds.h"
-#include "daemon/state/etcd/writer.h"
-#include "daemon/tables/etcd/leases.h"
+#include "daemon/core/state/etcd/writer.h"
+#include "daemon/core/tables/etcd/leases.h"
 #include "tests/simulation/sim/keyspace/requests.h"
 #include "tests/unit/daemon_etcd_service/modelled.h"
 

@@ -11,10 +11,10 @@
 #include <string_view>
 #include <vector>
 
-#include "daemon/etcd/service/interval_index.h"
-#include "daemon/etcd/service/log_index.h"
-#include "daemon/etcd/service/responses.h"
-#include "daemon/tables/etcd/versions.h"
+#include "daemon/core/tables/etcd/versions.h"
+#include "daemon/ports/etcd/service/interval_index.h"
+#include "daemon/ports/etcd/service/log_index.h"
+#include "daemon/ports/etcd/service/responses.h"
 #include "tests/simulation/sim/keyspace/requests.h"
 #include "tests/unit/daemon_etcd_service/modelled.h"
 

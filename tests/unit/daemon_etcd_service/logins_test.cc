@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "base/run/sharing/client_account.h"
-#include "daemon/etcd/service/credentials.h"
-#include "daemon/etcd/service/password_checks.h"
-#include "daemon/etcd/service/token_uses.h"
+#include "daemon/ports/etcd/service/credentials.h"
+#include "daemon/ports/etcd/service/password_checks.h"
+#include "daemon/ports/etcd/service/token_uses.h"
 
 namespace conclave::daemon::etcd {
 namespace {

@@ -7,9 +7,9 @@
 #include <utility>
 #include <variant>
 
-#include "daemon/state/restore/restamping.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/tables/key.h"
+#include "daemon/core/state/restore/restamping.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/tables/key.h"
 #include "tests/simulation/sim/keyspace/checks.h"
 #include "tests/simulation/sim/keyspace/requests.h"
 

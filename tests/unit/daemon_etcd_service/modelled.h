@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/core/rng.h"
-#include "daemon/command/command.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/command/command.h"
+#include "daemon/core/store/memory_rows.h"
 #include "tests/simulation/sim/keyspace/model.h"
 
 namespace conclave::daemon::etcd {

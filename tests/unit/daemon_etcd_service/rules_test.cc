@@ -13,9 +13,9 @@
 
 #include "api/etcd/validation.h"
 #include "api/model/record.h"
-#include "daemon/etcd/service/compaction_policy.h"
-#include "daemon/etcd/service/credentials.h"
-#include "daemon/tables/etcd/auth.h"
+#include "daemon/core/tables/etcd/auth.h"
+#include "daemon/ports/etcd/service/compaction_policy.h"
+#include "daemon/ports/etcd/service/credentials.h"
 #include "tests/simulation/sim/keyspace/requests.h"
 #include "tests/unit/daemon_etcd_service/modelled.h"
 

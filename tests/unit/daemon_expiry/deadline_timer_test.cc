@@ -1,13 +1,13 @@
 // The leader expires lock holds on time, and keeps the cluster time in the log.
 
-#include "daemon/expiry/replica_jobs.h"
+#include "daemon/core/expiry/replica_jobs.h"
 
 #include <gtest/gtest.h>
 
 #include "api/model/record.h"
-#include "daemon/expiry/clock_job.h"
-#include "daemon/tables/kv.h"
-#include "daemon/tables/locks.h"
+#include "daemon/core/expiry/clock_job.h"
+#include "daemon/core/tables/kv.h"
+#include "daemon/core/tables/locks.h"
 #include "tests/unit/daemon_expiry/fake_replica.h"
 
 namespace conclave::daemon {

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "base/run/condition.h"
-#include "daemon/replica/replica.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/replica/replica.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/memory_rows.h"
 #include "tests/support/rows_snapshot.h"
 
 namespace conclave::daemon {

@@ -3,9 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "api/model/record.h"
-#include "daemon/expiry/timer_kinds.h"
-#include "daemon/replica/call_leader.h"
-#include "daemon/state/session.h"
+#include "daemon/core/expiry/timer_kinds.h"
+#include "daemon/core/replica/call_leader.h"
+#include "daemon/core/state/session.h"
 #include "tests/unit/daemon_expiry/fake_replica.h"
 
 namespace conclave::daemon {

@@ -1,11 +1,11 @@
 // The leader's timers at work: expiry by proposal, renewals held meanwhile, reaping.
 
-#include "daemon/expiry/timer_kinds.h"
+#include "daemon/core/expiry/timer_kinds.h"
 
 #include <gtest/gtest.h>
 
-#include "daemon/replica/call_leader.h"
-#include "daemon/state/session.h"
+#include "daemon/core/replica/call_leader.h"
+#include "daemon/core/state/session.h"
 #include "tests/unit/daemon_expiry/fake_replica.h"
 
 namespace conclave::daemon::leases_test {

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "daemon/expiry/session_timers.h"
-#include "daemon/expiry/tombstone_schedule.h"
+#include "daemon/core/expiry/session_timers.h"
+#include "daemon/core/expiry/tombstone_schedule.h"
 
 namespace conclave::daemon {
 namespace {

@@ -1,9 +1,9 @@
 // A secondary's copies of the primary's ACL objects.
 
-#include "daemon/federation/acl_copy.h"
+#include "daemon/cluster/federation/acl_copy.h"
 
-#include "daemon/federation/acl_succession.h"
-#include "daemon/tables/acl.h"
+#include "daemon/cluster/federation/acl_succession.h"
+#include "daemon/core/tables/acl.h"
 #include "tests/unit/daemon_federation/two_states.h"
 
 namespace conclave::daemon {

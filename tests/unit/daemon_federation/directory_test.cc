@@ -1,11 +1,11 @@
 // Who may link, which news is believed, and distances.
 
-#include "daemon/federation/directory.h"
+#include "daemon/cluster/federation/directory.h"
 
 #include <gtest/gtest.h>
 #include <cmath>
 
-#include "daemon/federation/distances.h"
+#include "daemon/cluster/federation/distances.h"
 
 namespace conclave::daemon {
 namespace {

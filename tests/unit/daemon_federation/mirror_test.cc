@@ -3,8 +3,8 @@
 #include <map>
 
 #include "base/core/rng.h"
-#include "daemon/federation/mirror_plan.h"
-#include "daemon/tables/federation.h"
+#include "daemon/cluster/federation/mirror_plan.h"
+#include "daemon/core/tables/federation.h"
 #include "tests/unit/daemon_federation/two_states.h"
 
 namespace conclave::daemon {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "api/acl/built_in.h"
-#include "daemon/tables/acl.h"
+#include "daemon/core/tables/acl.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
 namespace conclave::daemon {

@@ -1,6 +1,6 @@
 // The ACL endpoints. tests/compat/oracle compares their response format with a real Consul's.
 
-#include "daemon/tables/acl.h"
+#include "daemon/core/tables/acl.h"
 #include "api/acl/built_in.h"
 #include "api/codec/json_value.h"
 #include "base/core/printable.h"

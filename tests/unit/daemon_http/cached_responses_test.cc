@@ -2,7 +2,7 @@
 #include <array>
 
 #include "base/core/rng.h"
-#include "daemon/tables/acl.h"
+#include "daemon/core/tables/acl.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
 namespace conclave::daemon {

@@ -1,7 +1,7 @@
 // Oracle: docs/reference/api/events.md.
 #include "api/model/event.h"
 #include "api/codec/reader.h"
-#include "daemon/state/state_machine.h"
+#include "daemon/core/state/state_machine.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
 namespace conclave::daemon {

@@ -6,9 +6,9 @@
 
 #include "api/codec/reader.h"
 #include "api/model/history_report.h"
-#include "daemon/request/authorization/permissions.h"
-#include "daemon/tables/kv.h"
-#include "daemon/tables/meta.h"
+#include "daemon/core/request/authorization/permissions.h"
+#include "daemon/core/tables/kv.h"
+#include "daemon/core/tables/meta.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
 namespace conclave::daemon {

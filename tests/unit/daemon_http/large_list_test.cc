@@ -5,7 +5,7 @@
 #include <zlib.h>
 
 #include "api/codec/indent.h"
-#include "daemon/request/metered_rows.h"
+#include "daemon/core/request/metered_rows.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
 namespace conclave::daemon {

@@ -1,7 +1,7 @@
 // /v1/lock, and writes that need a lock.
 #include "api/model/lock.h"
 #include "api/codec/reader.h"
-#include "daemon/tables/locks.h"
+#include "daemon/core/tables/locks.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
 namespace conclave::daemon {

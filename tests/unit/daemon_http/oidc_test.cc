@@ -1,4 +1,4 @@
-#include "daemon/acl/oidc.h"
+#include "daemon/services/acl/oidc.h"
 
 #include <gtest/gtest.h>
 

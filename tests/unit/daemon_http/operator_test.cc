@@ -8,8 +8,8 @@
 #include "base/run/clock.h"
 #include "base/run/loop_thread.h"
 #include "base/run/metrics.h"
-#include "daemon/http/forwarding.h"
-#include "daemon/http/routes.h"
+#include "daemon/ports/http/forwarding.h"
+#include "daemon/ports/http/routes.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
 namespace conclave::daemon {

@@ -1,5 +1,5 @@
 // Tests how the requester is derived from a request.
-#include "daemon/http/parameters.h"
+#include "daemon/ports/http/parameters.h"
 
 #include <gtest/gtest.h>
 

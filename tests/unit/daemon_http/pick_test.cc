@@ -2,7 +2,7 @@
 
 #include <cmath>
 
-#include "daemon/http/pick_choice.h"
+#include "daemon/ports/http/pick_choice.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
 namespace conclave::daemon {

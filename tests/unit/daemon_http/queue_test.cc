@@ -2,7 +2,7 @@
 #include "api/model/queue.h"
 #include "api/codec/reader.h"
 #include "base/run/sleep.h"
-#include "daemon/state/locks/queue.h"
+#include "daemon/core/state/locks/queue.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
 namespace conclave::daemon {

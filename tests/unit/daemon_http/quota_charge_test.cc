@@ -1,9 +1,9 @@
 /// In every protocol, a write counts against a key quota at most once, however often it is
 /// proposed. The fixture never recounts, so only the charges are seen.
 
-#include "daemon/request/key_quotas.h"
-#include "daemon/request/write.h"
-#include "daemon/tables/meta.h"
+#include "daemon/core/request/key_quotas.h"
+#include "daemon/core/request/write.h"
+#include "daemon/core/tables/meta.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
 namespace conclave::daemon {

@@ -7,12 +7,12 @@
 #include <span>
 
 #include "api/codec/json_value.h"
-#include "daemon/etcd/service/responses.h"
-#include "daemon/request/authorization/permissions.h"
-#include "daemon/request/metered_rows.h"
-#include "daemon/tables/acl.h"
-#include "daemon/tables/etcd/txn_plan.h"
-#include "daemon/tables/meta.h"
+#include "daemon/core/request/authorization/permissions.h"
+#include "daemon/core/request/metered_rows.h"
+#include "daemon/core/tables/acl.h"
+#include "daemon/core/tables/etcd/txn_plan.h"
+#include "daemon/core/tables/meta.h"
+#include "daemon/ports/etcd/service/responses.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
 namespace conclave::daemon {

@@ -14,9 +14,9 @@
 
 #include "api/http/message.h"
 #include "api/rest/router.h"
-#include "daemon/http/context.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/memory_rows.h"
+#include "daemon/ports/http/context.h"
 
 namespace conclave::daemon {
 

@@ -1,5 +1,5 @@
 // Oracle: docs/reference/api/sessions.md.
-#include "daemon/http/bodies.h"
+#include "daemon/ports/http/bodies.h"
 
 #include "api/rest/respond.h"
 

@@ -1,5 +1,5 @@
 // Oracle: docs/reference/api/operator.md.
-#include "daemon/http/forwarding.h"
+#include "daemon/ports/http/forwarding.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
 namespace conclave::daemon {

@@ -1,8 +1,8 @@
 // /v1/stream from the view of a connected client. Event selection and order are tested in
 // tests/unit/daemon_stream.
 #include "base/core/text.h"
-#include "daemon/tables/key.h"
-#include "daemon/tables/meta.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/core/tables/meta.h"
 #include "tests/unit/daemon_http/access_fixture.h"
 
 namespace conclave::daemon {

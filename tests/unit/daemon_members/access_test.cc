@@ -3,10 +3,10 @@
 #include <chrono>
 
 #include "api/model/record.h"
-#include "daemon/members/seal_exchange.h"
-#include "daemon/tables/acl.h"
-#include "daemon/tables/consul_records.h"
-#include "daemon/tables/meta.h"
+#include "daemon/cluster/members/seal_exchange.h"
+#include "daemon/core/tables/acl.h"
+#include "daemon/core/tables/consul_records.h"
+#include "daemon/core/tables/meta.h"
 #include "tests/unit/daemon_members/test_cluster.h"
 
 namespace conclave::daemon {

@@ -1,7 +1,7 @@
 // Founding a cluster: the decisions one by one, then many servers with loss, crashes and restarts
 // at every step: there are never two clusters.
 
-#include "daemon/members/bootstrap.h"
+#include "daemon/cluster/members/bootstrap.h"
 
 #include <gtest/gtest.h>
 

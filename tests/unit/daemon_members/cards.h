@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "daemon/members/records.h"
+#include "daemon/cluster/members/records.h"
 #include "raft/core/types.h"
 
 namespace conclave::daemon {

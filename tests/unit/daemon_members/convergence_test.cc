@@ -3,7 +3,7 @@
 #include <chrono>
 
 #include "base/core/rng.h"
-#include "daemon/members/dead_servers.h"
+#include "daemon/cluster/members/dead_servers.h"
 #include "tests/unit/daemon_members/test_cluster.h"
 
 namespace conclave::daemon::convergence {

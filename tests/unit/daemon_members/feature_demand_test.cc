@@ -1,11 +1,11 @@
 // The feature level rises on demand, once every server supports it.
 
-#include "daemon/members/feature_demand.h"
+#include "daemon/cluster/members/feature_demand.h"
 
 #include <gtest/gtest.h>
 
 #include "api/model/record.h"
-#include "daemon/members/seal_exchange.h"
+#include "daemon/cluster/members/seal_exchange.h"
 #include "tests/unit/daemon_expiry/fake_replica.h"
 
 namespace conclave::daemon {

@@ -10,9 +10,9 @@
 #include "base/core/epoch.h"
 #include "base/run/file.h"
 #include "base/run/random.h"
-#include "daemon/members/history/note.h"
-#include "daemon/members/history/rule.h"
-#include "daemon/members/history/takeover.h"
+#include "daemon/cluster/members/history/note.h"
+#include "daemon/cluster/members/history/rule.h"
+#include "daemon/cluster/members/history/takeover.h"
 
 namespace conclave::daemon::history_test {
 namespace {

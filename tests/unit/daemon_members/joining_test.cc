@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "daemon/members/join_rules.h"
-#include "daemon/members/reconcile.h"
+#include "daemon/cluster/members/join_rules.h"
+#include "daemon/cluster/members/reconcile.h"
 #include "tests/unit/daemon_members/cards.h"
 
 namespace conclave::daemon {

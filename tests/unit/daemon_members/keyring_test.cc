@@ -1,7 +1,7 @@
 // The cluster's keys: what may be done with them, and how a change reaches the servers. Texts
 // that Consul has are its memberlist's.
 
-#include "daemon/security/keyring_changes.h"
+#include "daemon/cluster/security/keyring_changes.h"
 #include "tests/unit/daemon_members/test_cluster.h"
 
 namespace conclave::daemon {

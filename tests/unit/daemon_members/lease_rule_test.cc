@@ -1,6 +1,6 @@
 // How the lease follows the size of the fleet, and which agents the leader's round examines.
 
-#include "daemon/members/leases/lease_rule.h"
+#include "daemon/cluster/members/leases/lease_rule.h"
 
 #include <gtest/gtest.h>
 
@@ -8,10 +8,10 @@
 #include <set>
 
 #include "base/core/rng.h"
-#include "daemon/members/leases/lease_review.h"
-#include "daemon/members/reconcile.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/cluster/members/leases/lease_review.h"
+#include "daemon/cluster/members/reconcile.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/memory_rows.h"
 
 namespace conclave::daemon::lease_rule_test {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "daemon/members/node_leases.h"
-#include "daemon/members/reconcile.h"
+#include "daemon/cluster/members/node_leases.h"
+#include "daemon/cluster/members/reconcile.h"
 
 namespace conclave::daemon {
 namespace {

@@ -1,6 +1,6 @@
 // The index says what the table says, whichever way it got there.
 
-#include "daemon/members/member_index.h"
+#include "daemon/cluster/members/member_index.h"
 
 #include <gtest/gtest.h>
 
@@ -8,10 +8,10 @@
 
 #include "api/model/record.h"
 #include "base/core/rng.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/memory_rows.h"
-#include "daemon/tables/members.h"
-#include "daemon/tables/meta.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/memory_rows.h"
+#include "daemon/core/tables/members.h"
+#include "daemon/core/tables/meta.h"
 
 namespace conclave::daemon {
 namespace {

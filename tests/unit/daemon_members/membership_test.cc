@@ -3,8 +3,8 @@
 #include <chrono>
 
 #include "api/model/record.h"
-#include "daemon/tables/checks.h"
-#include "daemon/tables/single_rows.h"
+#include "daemon/core/tables/checks.h"
+#include "daemon/core/tables/single_rows.h"
 #include "tests/unit/daemon_members/test_cluster.h"
 
 namespace conclave::daemon {

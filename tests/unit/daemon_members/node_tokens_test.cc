@@ -1,13 +1,13 @@
 // The tokens issued to nodes while their cluster is being secured.
 
-#include "daemon/security/node_tokens.h"
+#include "daemon/cluster/security/node_tokens.h"
 
 #include <chrono>
 
-#include "daemon/security/acl_reconciler.h"
-#include "daemon/tables/acl.h"
-#include "daemon/tables/meta.h"
-#include "daemon/tables/single_rows.h"
+#include "daemon/cluster/security/acl_reconciler.h"
+#include "daemon/core/tables/acl.h"
+#include "daemon/core/tables/meta.h"
+#include "daemon/core/tables/single_rows.h"
 #include "tests/unit/daemon_members/test_cluster.h"
 
 namespace conclave::daemon {

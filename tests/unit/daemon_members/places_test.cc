@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include "daemon/tables/members.h"
+#include "daemon/core/tables/members.h"
 #include "raft/core/configuration.h"
 #include "tests/unit/daemon_members/test_cluster.h"
 

@@ -1,6 +1,6 @@
 // Every route that takes a server's vote, against every way in which another server can be sick.
 
-#include "daemon/members/quorum_guard.h"
+#include "daemon/cluster/members/quorum_guard.h"
 
 #include <chrono>
 #include <functional>

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <set>
 
-#include "daemon/members/autopilot_plan.h"
-#include "daemon/members/join_rules.h"
-#include "daemon/members/reconcile.h"
+#include "daemon/cluster/members/autopilot_plan.h"
+#include "daemon/cluster/members/join_rules.h"
+#include "daemon/cluster/members/reconcile.h"
 #include "tests/unit/daemon_members/cards.h"
 
 namespace conclave::daemon {

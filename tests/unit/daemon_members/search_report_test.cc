@@ -1,4 +1,4 @@
-#include "daemon/members/cluster_join.h"
+#include "daemon/cluster/members/cluster_join.h"
 
 #include <gtest/gtest.h>
 

@@ -6,11 +6,11 @@
 #include "api/model/security_step.h"
 #include "api/rpc/lasting_calls.h"
 #include "base/net/tls/certificates.h"
-#include "daemon/security/certification.h"
-#include "daemon/security/enrolment.h"
-#include "daemon/security/join_token.h"
-#include "daemon/tables/acl.h"
-#include "daemon/tables/single_rows.h"
+#include "daemon/cluster/security/certification.h"
+#include "daemon/cluster/security/enrolment.h"
+#include "daemon/cluster/security/join_token.h"
+#include "daemon/core/tables/acl.h"
+#include "daemon/core/tables/single_rows.h"
 #include "tests/unit/daemon_members/test_cluster.h"
 
 namespace conclave::daemon {

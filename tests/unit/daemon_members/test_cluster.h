@@ -15,13 +15,13 @@
 
 #include "base/run/file.h"
 #include "base/run/random.h"
-#include "daemon/members/membership.h"
-#include "daemon/security/server_security.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/memory_rows.h"
-#include "daemon/tables/checks.h"
-#include "daemon/tables/members.h"
-#include "daemon/tables/nodes.h"
+#include "daemon/cluster/members/membership.h"
+#include "daemon/cluster/security/server_security.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/memory_rows.h"
+#include "daemon/core/tables/checks.h"
+#include "daemon/core/tables/members.h"
+#include "daemon/core/tables/nodes.h"
 #include "raft/core/configuration.h"
 
 namespace conclave::daemon {

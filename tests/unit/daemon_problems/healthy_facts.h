@@ -3,8 +3,8 @@
 #include <chrono>
 #include <string>
 
-#include "daemon/command/feature_level.h"
-#include "daemon/problems/facts.h"
+#include "daemon/core/command/feature_level.h"
+#include "daemon/operations/problems/facts.h"
 
 namespace conclave::daemon::problems {
 

@@ -1,11 +1,11 @@
 // From a node's metrics to its facts, and from its facts to the metric of problems.
 
-#include "daemon/problems/monitor.h"
+#include "daemon/operations/problems/monitor.h"
 
 #include <gtest/gtest.h>
 
 #include "base/run/metric_families.h"
-#include "daemon/problems/node_sampler.h"
+#include "daemon/operations/problems/node_sampler.h"
 
 namespace conclave::daemon::problems {
 namespace {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "api/acl/rules.h"
-#include "daemon/problems/evaluate.h"
+#include "daemon/operations/problems/evaluate.h"
 #include "tests/unit/daemon_problems/healthy_facts.h"
 
 namespace conclave::daemon::problems {

@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "daemon/problems/evaluate.h"
+#include "daemon/operations/problems/evaluate.h"
 #include "tests/unit/daemon_problems/healthy_facts.h"
 
 namespace conclave::daemon::problems {

@@ -1,4 +1,4 @@
-#include "daemon/problems/state_scan.h"
+#include "daemon/operations/problems/state_scan.h"
 
 #include "tests/unit/daemon_state/machine.h"
 

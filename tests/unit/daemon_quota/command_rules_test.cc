@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "daemon/quota/space_class.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/quota/space_class.h"
+#include "daemon/core/store/memory_rows.h"
 
 namespace conclave::daemon {
 namespace {

@@ -2,12 +2,12 @@
 
 #include <fmt/format.h>
 
-#include "daemon/quota/advice.h"
-#include "daemon/quota/key_count.h"
-#include "daemon/quota/space_class.h"
-#include "daemon/replica/growth_guard.h"
-#include "daemon/request/key_quotas.h"
-#include "daemon/space/shrink_rules.h"
+#include "daemon/core/quota/advice.h"
+#include "daemon/core/quota/key_count.h"
+#include "daemon/core/quota/space_class.h"
+#include "daemon/core/replica/growth_guard.h"
+#include "daemon/core/request/key_quotas.h"
+#include "daemon/operations/space/shrink_rules.h"
 #include "tests/unit/daemon_state/machine.h"
 
 namespace conclave::daemon {

@@ -1,12 +1,12 @@
-#include "daemon/read/activity_counts.h"
+#include "daemon/core/read/activity_counts.h"
 
 #include <gtest/gtest.h>
 
-#include "daemon/read/lock_times.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/memory_rows.h"
-#include "daemon/tables/changes.h"
-#include "daemon/tables/meta.h"
+#include "daemon/core/read/lock_times.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/memory_rows.h"
+#include "daemon/core/tables/changes.h"
+#include "daemon/core/tables/meta.h"
 
 namespace conclave::daemon::activity_counts_test {
 

@@ -1,13 +1,13 @@
 // Oracle: docs/reference/api/catalog.md, docs/reference/api/health.md and
 // docs/reference/api/blocking.md.
-#include "daemon/read/catalog_read.h"
+#include "daemon/core/read/catalog_read.h"
 
 #include <gtest/gtest.h>
 
-#include "daemon/read/health_read.h"
-#include "daemon/read/small_tables.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/read/health_read.h"
+#include "daemon/core/read/small_tables.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/memory_rows.h"
 
 namespace conclave::daemon {
 namespace {

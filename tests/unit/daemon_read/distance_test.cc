@@ -1,5 +1,5 @@
 // Oracle: the published formula of Vivaldi coordinates with height and adjustment.
-#include "daemon/read/distance.h"
+#include "daemon/core/read/distance.h"
 
 #include <gtest/gtest.h>
 
@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "daemon/state/state_machine.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/memory_rows.h"
 
 namespace conclave::daemon {
 namespace {

@@ -1,12 +1,12 @@
 // Oracle: docs/reference/api/kv.md and docs/reference/api/blocking.md.
-#include "daemon/read/kv_read.h"
+#include "daemon/core/read/kv_read.h"
 
 #include <gtest/gtest.h>
 
 #include "api/codec/writer.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/memory_rows.h"
-#include "daemon/tables/key.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/memory_rows.h"
+#include "daemon/core/tables/key.h"
 
 namespace conclave::daemon {
 namespace {

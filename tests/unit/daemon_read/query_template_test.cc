@@ -1,5 +1,5 @@
 // Oracle: docs/reference/api/queries.md and Consul's documentation of prepared query templates.
-#include "daemon/read/query_template.h"
+#include "daemon/core/read/query_template.h"
 
 #include <gtest/gtest.h>
 

@@ -1,9 +1,9 @@
-#include "daemon/read/state_counts.h"
+#include "daemon/core/read/state_counts.h"
 
 #include <gtest/gtest.h>
 
-#include "daemon/state/state_machine.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/memory_rows.h"
 
 namespace conclave::daemon {
 namespace {

@@ -1,7 +1,7 @@
 /// An agent's writes about its node are totally ordered: after a service is registered, moved and
 /// deregistered, a server that was paused cannot resurrect it.
 
-#include "daemon/replica/agent_order.h"
+#include "daemon/core/replica/agent_order.h"
 
 #include "tests/unit/daemon_replica/cluster_fixture.h"
 

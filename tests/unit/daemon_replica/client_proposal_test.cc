@@ -1,6 +1,6 @@
 /// A client's cancellation reaches the queue of proposals, and the reason of a refusal comes back.
 
-#include "daemon/replica/leader_calls.h"
+#include "daemon/core/replica/leader_calls.h"
 #include "tests/unit/daemon_replica/cluster_fixture.h"
 
 namespace conclave::daemon {

@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "base/run/condition.h"
-#include "daemon/replica/leader_calls.h"
-#include "daemon/state/state_machine.h"
+#include "daemon/core/replica/leader_calls.h"
+#include "daemon/core/state/state_machine.h"
 #include "tests/unit/daemon_replica/fixture.h"
 
 namespace conclave::daemon {

@@ -1,4 +1,4 @@
-#include "daemon/replica/disk/disk_watch.h"
+#include "daemon/core/replica/disk/disk_watch.h"
 
 #include "tests/unit/daemon_replica/fixture.h"
 

@@ -1,8 +1,8 @@
 /// Clients share the log by cost, and neither an entry nor a backlog takes a long turn to apply.
 
 #include "base/run/sharing/client_account.h"
-#include "daemon/replica/client_share.h"
-#include "daemon/state/command_cost.h"
+#include "daemon/core/replica/client_share.h"
+#include "daemon/core/state/command_cost.h"
 #include "tests/unit/daemon_replica/fixture.h"
 
 namespace conclave::daemon::fair_share_test {

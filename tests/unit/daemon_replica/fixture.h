@@ -15,8 +15,8 @@
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
-#include "daemon/replica/raft_replica.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/replica/raft_replica.h"
+#include "daemon/core/store/memory_rows.h"
 #include "raft/core/configuration.h"
 #include "tests/simulation/raft_cluster/cluster.h"
 

@@ -1,6 +1,6 @@
 /// Reads on servers that do not lead: as fresh as the leader's, and few calls for many reads.
 
-#include "daemon/replica/leader_calls.h"
+#include "daemon/core/replica/leader_calls.h"
 #include "tests/unit/daemon_replica/cluster_fixture.h"
 
 namespace conclave::daemon {

@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
-#include "daemon/replica/leader_calls.h"
-#include "daemon/state/state_machine.h"
+#include "daemon/core/replica/leader_calls.h"
+#include "daemon/core/state/state_machine.h"
 #include "tests/unit/daemon_replica/cluster_fixture.h"
 
 namespace conclave::daemon {

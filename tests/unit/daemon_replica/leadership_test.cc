@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
-#include "daemon/replica/raft_replica.h"
-#include "daemon/state/state_machine.h"
+#include "daemon/core/replica/raft_replica.h"
+#include "daemon/core/state/state_machine.h"
 #include "tests/unit/daemon_replica/cluster_fixture.h"
 #include "tests/unit/daemon_replica/fixture.h"
 

@@ -1,10 +1,10 @@
 #include <gtest/gtest.h>
 
 #include "api/model/record.h"
-#include "daemon/replica/cluster_clock.h"
-#include "daemon/replica/growth_guard.h"
-#include "daemon/replica/lease_clock.h"
-#include "daemon/replica/proposals.h"
+#include "daemon/core/replica/cluster_clock.h"
+#include "daemon/core/replica/growth_guard.h"
+#include "daemon/core/replica/lease_clock.h"
+#include "daemon/core/replica/proposals.h"
 #include "tests/unit/daemon_replica/fixture.h"
 
 namespace conclave::daemon {

@@ -1,12 +1,12 @@
-#include "daemon/replica/raft_replica.h"
+#include "daemon/core/replica/raft_replica.h"
 
 #include <fmt/format.h>
 
 #include <thread>
 
 #include "base/run/loop_thread.h"
-#include "daemon/replica/command_size.h"
-#include "daemon/state/state_machine.h"
+#include "daemon/core/replica/command_size.h"
+#include "daemon/core/state/state_machine.h"
 #include "tests/unit/daemon_replica/fixture.h"
 
 namespace conclave::daemon {

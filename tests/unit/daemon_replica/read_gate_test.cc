@@ -1,6 +1,6 @@
 /// Tests the read gate and leader contact without a replica.
 
-#include "daemon/replica/read_gate.h"
+#include "daemon/core/replica/read_gate.h"
 
 #include "tests/unit/daemon_replica/fixture.h"
 

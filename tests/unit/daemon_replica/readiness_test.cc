@@ -1,8 +1,8 @@
-#include "daemon/replica/readiness.h"
+#include "daemon/core/replica/readiness.h"
 
 #include <gtest/gtest.h>
 
-#include "daemon/replica/lag_meter.h"
+#include "daemon/core/replica/lag_meter.h"
 
 namespace conclave::daemon {
 namespace {

@@ -1,7 +1,7 @@
 /// Restore commands: held back while the restorer works, told to everybody when it is done.
 
-#include "daemon/state/state_machine.h"
-#include "daemon/tables/meta.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/tables/meta.h"
 #include "tests/unit/daemon_replica/fixture.h"
 
 namespace conclave::daemon {

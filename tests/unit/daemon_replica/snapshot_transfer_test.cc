@@ -1,6 +1,6 @@
 /// The file of a restore on its way between servers: two of them on one loop, with calls in memory.
 
-#include "daemon/replica/snapshot_transfer.h"
+#include "daemon/core/replica/snapshot_transfer.h"
 
 #include <gtest/gtest.h>
 
@@ -9,9 +9,9 @@
 #include <map>
 
 #include "base/run/log.h"
-#include "daemon/snapshot/snapshot_reader.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/tables/meta.h"
+#include "daemon/core/snapshot/snapshot_reader.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/tables/meta.h"
 #include "raft/core/configuration.h"
 
 namespace conclave::daemon {

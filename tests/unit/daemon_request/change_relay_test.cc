@@ -1,4 +1,4 @@
-#include "daemon/request/watch/change_relay.h"
+#include "daemon/core/request/watch/change_relay.h"
 
 #include <gtest/gtest.h>
 

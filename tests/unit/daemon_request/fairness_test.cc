@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "base/run/sharing/client_account.h"
-#include "daemon/request/watch/topic_index.h"
+#include "daemon/core/request/watch/topic_index.h"
 #include "tests/unit/daemon_request/watching.h"
 
 namespace conclave::daemon {

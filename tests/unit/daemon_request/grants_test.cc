@@ -1,7 +1,7 @@
-#include "daemon/request/authorization/grants.h"
+#include "daemon/core/request/authorization/grants.h"
 
 #include "api/acl/built_in.h"
-#include "daemon/tables/acl.h"
+#include "daemon/core/tables/acl.h"
 #include "tests/unit/daemon_state/machine.h"
 
 namespace conclave::daemon {

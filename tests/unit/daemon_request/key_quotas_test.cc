@@ -1,6 +1,6 @@
 // Key quotas per prefix.
 
-#include "daemon/request/key_quotas.h"
+#include "daemon/core/request/key_quotas.h"
 
 #include "tests/unit/daemon_state/machine.h"
 

@@ -9,9 +9,9 @@
 
 #include "base/run/clock.h"
 #include "base/run/sharing/client_account.h"
-#include "daemon/request/metered_rows.h"
-#include "daemon/request/watch/hub.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/request/metered_rows.h"
+#include "daemon/core/request/watch/hub.h"
+#include "daemon/core/store/memory_rows.h"
 
 namespace conclave::daemon {
 namespace {

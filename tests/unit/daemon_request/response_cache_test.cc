@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "daemon/request/response_cache.h"
+#include "daemon/core/request/response_cache.h"
 
 namespace conclave::daemon {
 namespace {

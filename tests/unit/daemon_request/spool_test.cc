@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/run/sharing/memory_budget.h"
-#include "daemon/request/list_output.h"
+#include "daemon/core/request/list_output.h"
 
 namespace conclave::daemon {
 namespace spool_test {

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "base/run/clock.h"
-#include "daemon/request/watch/hub.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/request/watch/hub.h"
+#include "daemon/core/store/memory_rows.h"
 
 namespace conclave::daemon {
 

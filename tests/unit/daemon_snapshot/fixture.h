@@ -16,9 +16,9 @@
 #include "base/run/log.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
-#include "daemon/snapshot/snapshots.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/store.h"
+#include "daemon/core/snapshot/snapshots.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/store.h"
 
 namespace conclave::daemon {
 

@@ -1,4 +1,4 @@
-#include "daemon/snapshot/row_sorter.h"
+#include "daemon/core/snapshot/row_sorter.h"
 
 #include <gtest/gtest.h>
 

@@ -1,12 +1,12 @@
 /// Snapshots made, sent, received and put in place.
 
-#include "daemon/snapshot/snapshots.h"
+#include "daemon/core/snapshot/snapshots.h"
 
 #include <gtest/gtest.h>
 
 #include "base/core/hash.h"
 #include "base/core/text.h"
-#include "daemon/snapshot/snapshot_reader.h"
+#include "daemon/core/snapshot/snapshot_reader.h"
 #include "raft/core/configuration.h"
 #include "tests/unit/daemon_snapshot/fixture.h"
 

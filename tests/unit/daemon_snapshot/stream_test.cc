@@ -1,6 +1,6 @@
 /// The snapshot format: canonical, and nothing that was cut or changed passes for one.
 
-#include "daemon/snapshot/stream.h"
+#include "daemon/core/snapshot/stream.h"
 
 #include <gtest/gtest.h>
 #include <sys/mman.h>
@@ -8,8 +8,8 @@
 
 #include "base/core/hash.h"
 #include "base/core/text.h"
-#include "daemon/snapshot/snapshot_reader.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/snapshot/snapshot_reader.h"
+#include "daemon/core/store/memory_rows.h"
 #include "tests/unit/daemon_snapshot/fixture.h"
 
 namespace conclave::daemon {

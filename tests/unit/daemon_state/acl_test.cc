@@ -1,9 +1,9 @@
 // ACL objects in the state machine.
-#include "daemon/tables/acl.h"
+#include "daemon/core/tables/acl.h"
 
 #include "api/model/record.h"
-#include "daemon/tables/consul_records.h"
-#include "daemon/tables/key.h"
+#include "daemon/core/tables/consul_records.h"
+#include "daemon/core/tables/key.h"
 #include "tests/unit/daemon_state/machine.h"
 
 namespace conclave::daemon {

@@ -7,9 +7,9 @@
 #include <string>
 
 #include "base/core/text.h"
-#include "daemon/store/overlay.h"
-#include "daemon/tables/kv.h"
-#include "daemon/tables/meta.h"
+#include "daemon/core/store/overlay.h"
+#include "daemon/core/tables/kv.h"
+#include "daemon/core/tables/meta.h"
 #include "tests/unit/daemon_state/large_state.h"
 #include "tests/unit/daemon_state/machine.h"
 #include "tests/unit/daemon_state/metered_machine.h"

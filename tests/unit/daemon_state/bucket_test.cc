@@ -1,6 +1,6 @@
 // Locks that act as token buckets.
 
-#include "daemon/tables/locks.h"
+#include "daemon/core/tables/locks.h"
 #include "tests/unit/daemon_state/consistency.h"
 #include "tests/unit/daemon_state/machine.h"
 

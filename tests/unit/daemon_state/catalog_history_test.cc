@@ -1,12 +1,12 @@
 // Point-in-time reads of nodes, services and checks. random_test.cc compares all rows with their
 // earlier state.
 
-#include "daemon/tables/checks.h"
-#include "daemon/tables/history/catalog_versions.h"
-#include "daemon/tables/history/history.h"
-#include "daemon/tables/key.h"
-#include "daemon/tables/nodes.h"
-#include "daemon/tables/services.h"
+#include "daemon/core/tables/checks.h"
+#include "daemon/core/tables/history/catalog_versions.h"
+#include "daemon/core/tables/history/history.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/core/tables/nodes.h"
+#include "daemon/core/tables/services.h"
 #include "tests/unit/daemon_state/consistency.h"
 #include "tests/unit/daemon_state/counted_rows.h"
 #include "tests/unit/daemon_state/machine.h"

@@ -1,11 +1,11 @@
 // Nodes, services, checks and their indexes.
 
-#include "daemon/state/catalog.h"
+#include "daemon/core/state/catalog.h"
 
-#include "daemon/tables/checks.h"
-#include "daemon/tables/nodes.h"
-#include "daemon/tables/services.h"
-#include "daemon/tables/topic_index.h"
+#include "daemon/core/tables/checks.h"
+#include "daemon/core/tables/nodes.h"
+#include "daemon/core/tables/services.h"
+#include "daemon/core/tables/topic_index.h"
 #include "tests/unit/daemon_state/machine.h"
 #include "tests/unit/daemon_state/visit_checks.h"
 

@@ -2,7 +2,7 @@
 
 /// Invariant of every state: index rows and counters agree with a scan of the tables.
 
-#include "daemon/store/rows.h"
+#include "daemon/core/store/rows.h"
 
 namespace conclave::daemon {
 

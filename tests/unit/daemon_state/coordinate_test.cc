@@ -1,5 +1,5 @@
 // Network coordinates of nodes.
-#include "daemon/tables/coordinates.h"
+#include "daemon/core/tables/coordinates.h"
 
 #include "tests/unit/daemon_state/machine.h"
 

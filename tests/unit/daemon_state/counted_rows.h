@@ -2,7 +2,7 @@
 
 #include <climits>
 
-#include "daemon/store/rows.h"
+#include "daemon/core/store/rows.h"
 
 namespace conclave::daemon {
 

@@ -1,10 +1,10 @@
 // Removals beyond the row limit of one command.
 
-#include "daemon/state/state_machine.h"
+#include "daemon/core/state/state_machine.h"
 
-#include "daemon/tables/nodes.h"
-#include "daemon/tables/services.h"
-#include "daemon/tables/sessions.h"
+#include "daemon/core/tables/nodes.h"
+#include "daemon/core/tables/services.h"
+#include "daemon/core/tables/sessions.h"
 #include "tests/unit/daemon_state/machine.h"
 
 namespace conclave::daemon {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/core/bytes.h"
-#include "daemon/state/kv.h"
+#include "daemon/core/state/kv.h"
 #include "tests/unit/daemon_state/machine.h"
 
 namespace conclave::daemon {

@@ -4,8 +4,8 @@
 #include <utility>
 #include <variant>
 
-#include "daemon/tables/check_definitions.h"
-#include "daemon/tables/checks.h"
+#include "daemon/core/tables/check_definitions.h"
+#include "daemon/core/tables/checks.h"
 #include "tests/unit/daemon_state/large_state.h"
 
 namespace conclave::daemon::large {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "api/etcd/interval.h"
-#include "daemon/state/state_machine.h"
+#include "daemon/core/state/state_machine.h"
 
 namespace conclave::daemon::large {
 namespace {

@@ -1,10 +1,10 @@
-// Fair locks, following the rules in daemon/state/locks/lock.h.
+// Fair locks, following the rules in daemon/core/state/locks/lock.h.
 
-#include "daemon/state/locks/lock.h"
+#include "daemon/core/state/locks/lock.h"
 
-#include "daemon/tables/key.h"
-#include "daemon/tables/locks.h"
-#include "daemon/tables/row.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/core/tables/locks.h"
+#include "daemon/core/tables/row.h"
 #include "tests/unit/daemon_state/machine.h"
 
 namespace conclave::daemon {

@@ -10,12 +10,12 @@
 #include <utility>
 #include <vector>
 
-#include "daemon/command/command.h"
-#include "daemon/state/change_set.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/memory_rows.h"
-#include "daemon/tables/kv.h"
-#include "daemon/tables/meta.h"
+#include "daemon/core/command/command.h"
+#include "daemon/core/state/change_set.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/memory_rows.h"
+#include "daemon/core/tables/kv.h"
+#include "daemon/core/tables/meta.h"
 
 namespace conclave::daemon {
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <string_view>
 
-#include "daemon/state/command_cost.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/rows.h"
+#include "daemon/core/state/command_cost.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/rows.h"
 
 namespace conclave::daemon {
 

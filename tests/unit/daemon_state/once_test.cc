@@ -1,6 +1,6 @@
-// Jobs with calendar periods, following the rules in daemon/state/locks/once.h.
+// Jobs with calendar periods, following the rules in daemon/core/state/locks/once.h.
 
-#include "daemon/tables/once.h"
+#include "daemon/core/tables/once.h"
 
 #include "tests/unit/daemon_state/machine.h"
 

@@ -1,8 +1,8 @@
 // Prepared queries.
-#include "daemon/tables/prepared_queries.h"
+#include "daemon/core/tables/prepared_queries.h"
 
-#include "daemon/tables/changes.h"
-#include "daemon/tables/key.h"
+#include "daemon/core/tables/changes.h"
+#include "daemon/core/tables/key.h"
 #include "tests/unit/daemon_state/machine.h"
 
 namespace conclave::daemon::prepared_query_test {

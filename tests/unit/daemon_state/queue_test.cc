@@ -1,11 +1,11 @@
-// Task queues, following the rules in daemon/state/locks/queue.h, and keys with a TTL.
+// Task queues, following the rules in daemon/core/state/locks/queue.h, and keys with a TTL.
 
-#include "daemon/state/locks/queue.h"
+#include "daemon/core/state/locks/queue.h"
 
-#include "daemon/state/kv.h"
-#include "daemon/tables/deadlines.h"
-#include "daemon/tables/key.h"
-#include "daemon/tables/queues.h"
+#include "daemon/core/state/kv.h"
+#include "daemon/core/tables/deadlines.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/core/tables/queues.h"
 #include "tests/unit/daemon_state/machine.h"
 
 namespace conclave::daemon {

@@ -1,6 +1,6 @@
 // Pins the rules of the tables. Each column's most frequent value is the one that is not listed.
 
-#include "daemon/tables/registry.h"
+#include "daemon/core/tables/registry.h"
 
 #include <gtest/gtest.h>
 

@@ -6,9 +6,9 @@
 
 #include "api/model/lock_keys.h"
 #include "base/core/rng.h"
-#include "daemon/state/restore/restamping.h"
-#include "daemon/tables/deadlines.h"
-#include "daemon/tables/sessions.h"
+#include "daemon/core/state/restore/restamping.h"
+#include "daemon/core/tables/deadlines.h"
+#include "daemon/core/tables/sessions.h"
 #include "tests/unit/daemon_state/machine.h"
 
 namespace conclave::daemon::restore_rules_test {

@@ -1,18 +1,18 @@
 /// What becomes of a snapshot's rows in a restore: Restamping over the state of a Machine.
 
-#include "daemon/state/restore/restamping.h"
+#include "daemon/core/state/restore/restamping.h"
 
 #include <gtest/gtest.h>
 
 #include "api/model/record.h"
-#include "daemon/tables/changes.h"
-#include "daemon/tables/coordinates.h"
-#include "daemon/tables/events.h"
-#include "daemon/tables/key.h"
-#include "daemon/tables/members.h"
-#include "daemon/tables/prepared_queries.h"
-#include "daemon/tables/single_rows.h"
-#include "daemon/tables/topic_index.h"
+#include "daemon/core/tables/changes.h"
+#include "daemon/core/tables/coordinates.h"
+#include "daemon/core/tables/events.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/core/tables/members.h"
+#include "daemon/core/tables/prepared_queries.h"
+#include "daemon/core/tables/single_rows.h"
+#include "daemon/core/tables/topic_index.h"
 #include "tests/unit/daemon_state/machine.h"
 
 namespace conclave::daemon {

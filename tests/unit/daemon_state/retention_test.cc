@@ -3,9 +3,9 @@
 #include <map>
 
 #include "base/core/rng.h"
-#include "daemon/tables/history/history.h"
-#include "daemon/tables/history/retention.h"
-#include "daemon/tables/key.h"
+#include "daemon/core/tables/history/history.h"
+#include "daemon/core/tables/history/retention.h"
+#include "daemon/core/tables/key.h"
 #include "tests/unit/daemon_state/consistency.h"
 #include "tests/unit/daemon_state/machine.h"
 

@@ -1,8 +1,8 @@
 // Sessions.
 
-#include "daemon/state/session.h"
+#include "daemon/core/state/session.h"
 
-#include "daemon/tables/sessions.h"
+#include "daemon/core/tables/sessions.h"
 #include "tests/unit/daemon_state/machine.h"
 
 namespace conclave::daemon {

@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "daemon/state/etcd/compares.h"
-#include "daemon/tables/checks.h"
-#include "daemon/tables/etcd/txn_plan.h"
-#include "daemon/tables/key.h"
-#include "daemon/tables/topic_index.h"
+#include "daemon/core/state/etcd/compares.h"
+#include "daemon/core/tables/checks.h"
+#include "daemon/core/tables/etcd/txn_plan.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/core/tables/topic_index.h"
 #include "tests/unit/daemon_state/consistency.h"
 #include "tests/unit/daemon_state/large_state.h"
 #include "tests/unit/daemon_state/machine.h"

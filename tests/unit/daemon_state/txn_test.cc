@@ -1,9 +1,9 @@
 // Transactions.
 
-#include "daemon/state/state_machine.h"
+#include "daemon/core/state/state_machine.h"
 
-#include "daemon/tables/nodes.h"
-#include "daemon/tables/services.h"
+#include "daemon/core/tables/nodes.h"
+#include "daemon/core/tables/services.h"
 
 #include "base/core/reason_text.h"
 #include "tests/unit/daemon_state/machine.h"

@@ -2,12 +2,12 @@
 // feature level.
 
 #include "base/core/rng.h"
-#include "daemon/tables/changes.h"
-#include "daemon/tables/history/history.h"
-#include "daemon/tables/members.h"
-#include "daemon/tables/requests.h"
-#include "daemon/tables/row.h"
-#include "daemon/tables/single_rows.h"
+#include "daemon/core/tables/changes.h"
+#include "daemon/core/tables/history/history.h"
+#include "daemon/core/tables/members.h"
+#include "daemon/core/tables/requests.h"
+#include "daemon/core/tables/row.h"
+#include "daemon/core/tables/single_rows.h"
 #include "tests/unit/daemon_state/counted_rows.h"
 #include "tests/unit/daemon_state/machine.h"
 

@@ -5,9 +5,9 @@
 #include <string_view>
 
 #include "base/core/assert.h"
-#include "daemon/tables/checks.h"
-#include "daemon/tables/key.h"
-#include "daemon/tables/row.h"
+#include "daemon/core/tables/checks.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/core/tables/row.h"
 
 namespace conclave::daemon {
 

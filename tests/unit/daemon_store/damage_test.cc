@@ -3,9 +3,9 @@
 #include <sys/stat.h>
 
 #include "base/core/rng.h"
-#include "daemon/store/checkpoint_file.h"
-#include "daemon/store/generation.h"
-#include "daemon/store/row_frame.h"
+#include "daemon/core/store/checkpoint_file.h"
+#include "daemon/core/store/generation.h"
+#include "daemon/core/store/row_frame.h"
 #include "tests/unit/daemon_store/store_fixture.h"
 
 namespace conclave::daemon {

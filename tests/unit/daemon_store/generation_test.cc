@@ -8,10 +8,10 @@
 #include <thread>
 
 #include "base/core/assert.h"
-#include "daemon/store/environment.h"
-#include "daemon/store/generation_builder.h"
-#include "daemon/store/memory_rows.h"
-#include "daemon/store/row_frame.h"
+#include "daemon/core/store/environment.h"
+#include "daemon/core/store/generation_builder.h"
+#include "daemon/core/store/memory_rows.h"
+#include "daemon/core/store/row_frame.h"
 #include "tests/unit/daemon_store/store_fixture.h"
 
 namespace conclave::daemon {

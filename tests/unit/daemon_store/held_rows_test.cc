@@ -1,9 +1,9 @@
-#include "daemon/store/held_rows.h"
+#include "daemon/core/store/held_rows.h"
 
 #include <gtest/gtest.h>
 
 #include "base/core/rng.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/store/memory_rows.h"
 
 namespace conclave::daemon {
 namespace {

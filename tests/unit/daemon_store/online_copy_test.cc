@@ -1,6 +1,6 @@
 /// Copying the state into a new generation while batches go on, with a crash after each step.
 
-#include "daemon/store/online_copy.h"
+#include "daemon/core/store/online_copy.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/core/rng.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/store/memory_rows.h"
 #include "tests/unit/daemon_store/store_fixture.h"
 
 namespace conclave::daemon::online_copy_test {

@@ -1,9 +1,9 @@
-#include "daemon/store/overlay.h"
+#include "daemon/core/store/overlay.h"
 
 #include <gtest/gtest.h>
 
 #include "base/core/rng.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/store/memory_rows.h"
 
 namespace conclave::daemon {
 namespace {

@@ -15,7 +15,7 @@
 #include "base/run/log.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
-#include "daemon/store/store.h"
+#include "daemon/core/store/store.h"
 
 namespace conclave::daemon {
 

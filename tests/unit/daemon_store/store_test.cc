@@ -1,11 +1,11 @@
-#include "daemon/store/store.h"
+#include "daemon/core/store/store.h"
 
 #include <sys/stat.h>
 
 #include <thread>
 
 #include "base/core/rng.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/store/memory_rows.h"
 #include "tests/unit/daemon_store/store_fixture.h"
 
 namespace conclave::daemon {

@@ -3,9 +3,9 @@
 #include <lmdb.h>
 #include <unistd.h>
 
-#include "daemon/store/checkpoint_file.h"
-#include "daemon/store/environment.h"
-#include "daemon/store/generation_builder.h"
+#include "daemon/core/store/checkpoint_file.h"
+#include "daemon/core/store/environment.h"
+#include "daemon/core/store/generation_builder.h"
 #include "tests/support/outside_reader.h"
 #include "tests/unit/daemon_store/store_fixture.h"
 

@@ -8,8 +8,8 @@
 
 #include "base/core/rng.h"
 #include "base/run/metric_totals.h"
-#include "daemon/store/memory_rows.h"
-#include "daemon/store/uncommitted.h"
+#include "daemon/core/store/memory_rows.h"
+#include "daemon/core/store/uncommitted.h"
 #include "tests/unit/daemon_store/store_fixture.h"
 
 namespace conclave::daemon::thread_reader_test {

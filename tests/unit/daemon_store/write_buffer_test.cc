@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "base/core/rng.h"
-#include "daemon/store/memory_rows.h"
+#include "daemon/core/store/memory_rows.h"
 #include "tests/unit/daemon_store/store_fixture.h"
 
 namespace conclave::daemon {

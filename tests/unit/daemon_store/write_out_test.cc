@@ -1,4 +1,4 @@
-#include "daemon/store/write_out.h"
+#include "daemon/core/store/write_out.h"
 
 #include <gtest/gtest.h>
 

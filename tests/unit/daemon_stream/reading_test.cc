@@ -1,11 +1,11 @@
 // Tests the events that a watcher receives from any position.
-#include "daemon/stream/reading.h"
+#include "daemon/services/stream/reading.h"
 
 #include <gtest/gtest.h>
 
 #include "api/model/record.h"
 #include "base/core/thresholds.h"
-#include "daemon/http/event_text.h"
+#include "daemon/ports/http/event_text.h"
 #include "tests/unit/daemon_state/machine.h"
 
 namespace conclave::daemon {

@@ -1,4 +1,4 @@
-#include "daemon/stream/selection.h"
+#include "daemon/services/stream/selection.h"
 
 #include <gtest/gtest.h>
 

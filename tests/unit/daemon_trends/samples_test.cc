@@ -1,4 +1,4 @@
-#include "daemon/trends/samples.h"
+#include "daemon/operations/trends/samples.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // Three servers that sample real metrics and call each other in memory.
 
-#include "daemon/trends/trends.h"
+#include "daemon/operations/trends/trends.h"
 
 #include <gtest/gtest.h>
 

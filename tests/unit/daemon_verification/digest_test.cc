@@ -1,4 +1,4 @@
-#include "daemon/verification/digest.h"
+#include "daemon/operations/verification/digest.h"
 
 #include <fmt/format.h>
 
@@ -6,8 +6,8 @@
 #include <thread>
 
 #include "base/run/file.h"
-#include "daemon/store/memory_rows.h"
-#include "daemon/verification/hasher.h"
+#include "daemon/core/store/memory_rows.h"
+#include "daemon/operations/verification/hasher.h"
 #include "tests/unit/daemon_store/store_fixture.h"
 
 namespace conclave::daemon {

@@ -1,10 +1,10 @@
-#include "daemon/verification/judge.h"
+#include "daemon/operations/verification/judge.h"
 
 #include <gtest/gtest.h>
 
-#include "daemon/store/row_frame.h"
-#include "daemon/tables/key.h"
-#include "daemon/verification/report.h"
+#include "daemon/core/store/row_frame.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/operations/verification/report.h"
 
 namespace conclave::daemon {
 namespace {

@@ -1,11 +1,11 @@
-#include "daemon/verification/schedule.h"
+#include "daemon/operations/verification/schedule.h"
 
 #include <gtest/gtest.h>
 
-#include "daemon/state/state_machine.h"
-#include "daemon/state/verification.h"
-#include "daemon/store/memory_rows.h"
-#include "daemon/verification/collection.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/state/verification.h"
+#include "daemon/core/store/memory_rows.h"
+#include "daemon/operations/verification/collection.h"
 
 namespace conclave::daemon {
 namespace {

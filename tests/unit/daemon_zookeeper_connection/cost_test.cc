@@ -1,15 +1,15 @@
 // The rows and bytes that ZooKeeper's commands touch.
 
-#include "daemon/state/zookeeper/cost.h"
+#include "daemon/core/state/zookeeper/cost.h"
 
 #include <gtest/gtest.h>
 
 #include <set>
 
 #include "base/core/hash.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/memory_rows.h"
-#include "daemon/tables/key.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/memory_rows.h"
+#include "daemon/core/tables/key.h"
 #include "tests/unit/daemon_zookeeper_connection/random_commands.h"
 
 namespace conclave::daemon::zookeeper {

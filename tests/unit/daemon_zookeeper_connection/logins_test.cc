@@ -1,6 +1,6 @@
 #include "api/zookeeper/identities.h"
 #include "api/zookeeper/passwords.h"
-#include "daemon/tables/zookeeper/clients.h"
+#include "daemon/core/tables/zookeeper/clients.h"
 #include "tests/unit/daemon_zookeeper_connection/rig.h"
 
 namespace conclave::daemon::zookeeper {

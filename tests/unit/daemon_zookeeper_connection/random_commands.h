@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "base/core/rng.h"
-#include "daemon/command/command.h"
-#include "daemon/tables/zookeeper/clients.h"
-#include "daemon/tables/zookeeper/nodes.h"
+#include "daemon/core/command/command.h"
+#include "daemon/core/tables/zookeeper/clients.h"
+#include "daemon/core/tables/zookeeper/nodes.h"
 
 namespace conclave::daemon::zookeeper {
 

@@ -14,9 +14,9 @@
 
 #include "api/zookeeper/jute.h"
 #include "api/zookeeper/reply.h"
-#include "daemon/state/state_machine.h"
-#include "daemon/store/memory_rows.h"
-#include "daemon/zookeeper/connection/connections.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/memory_rows.h"
+#include "daemon/ports/zookeeper/connection/connections.h"
 
 namespace conclave::daemon::zookeeper {
 

@@ -1,6 +1,6 @@
-#include "daemon/state/zookeeper/operations.h"
-#include "daemon/tables/deadlines.h"
-#include "daemon/tables/key.h"
+#include "daemon/core/state/zookeeper/operations.h"
+#include "daemon/core/tables/deadlines.h"
+#include "daemon/core/tables/key.h"
 #include "tests/unit/daemon_zookeeper_connection/rig.h"
 
 namespace conclave::daemon::zookeeper {

@@ -17,7 +17,7 @@
 #include "cli/agent/process/options.h"
 #include "cli/agent/process/security/tls_part.h"
 #include "cli/offline/node_security.h"
-#include "daemon/security/security_records.h"
+#include "daemon/cluster/security/security_records.h"
 
 namespace conclave::cli {
 

@@ -28,9 +28,9 @@
 #include "cli/agent/process/host_interfaces.h"
 #include "cli/agent/process/options.h"
 #include "cli/offline/node_security.h"
-#include "daemon/security/certification.h"
-#include "daemon/security/enrolment.h"
-#include "daemon/security/join_token.h"
+#include "daemon/cluster/security/certification.h"
+#include "daemon/cluster/security/enrolment.h"
+#include "daemon/cluster/security/join_token.h"
 
 namespace conclave::cli {
 namespace {

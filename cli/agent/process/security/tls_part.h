@@ -17,7 +17,7 @@
 #include "base/run/metrics.h"
 #include "cli/agent/config/agent_config.h"
 #include "cli/offline/node_security.h"
-#include "daemon/problems/node_facts.h"
+#include "daemon/operations/problems/node_facts.h"
 
 namespace conclave::cli {
 

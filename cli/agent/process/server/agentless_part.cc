@@ -6,9 +6,9 @@
 #include "agent/checks/probes.h"
 #include "base/run/condition.h"
 #include "base/run/run_on.h"
-#include "daemon/agentless/operations.h"
-#include "daemon/http/parameters.h"
-#include "daemon/request/path.h"
+#include "daemon/core/request/path.h"
+#include "daemon/ports/http/parameters.h"
+#include "daemon/services/agentless/operations.h"
 
 namespace conclave::cli {
 namespace {

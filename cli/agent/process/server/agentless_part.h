@@ -1,15 +1,15 @@
 #pragma once
 
-/// Connects daemon/agentless with the agent of a server: its endpoints, and its probes.
+/// Connects daemon/services/agentless with the agent of a server: its endpoints, and its probes.
 
 #include <memory>
 
 #include "agent/http/registry.h"
 #include "cli/agent/process/agent_part.h"
-#include "daemon/agentless/check_leader.h"
-#include "daemon/agentless/heartbeats.h"
-#include "daemon/members/membership_parts.h"
-#include "daemon/request/context.h"
+#include "daemon/cluster/members/membership_parts.h"
+#include "daemon/core/request/context.h"
+#include "daemon/services/agentless/check_leader.h"
+#include "daemon/services/agentless/heartbeats.h"
 
 namespace conclave::cli {
 

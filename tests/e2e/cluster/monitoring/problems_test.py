@@ -1,5 +1,6 @@
 """Causes problems on a real cluster, and sees them in /v1/operator/problems until they end. The
-unit tests of daemon/problems do that for every rule; these show that the facts reach the rules."""
+unit tests of daemon/operations/problems do that for every rule; these show that the facts reach
+the rules."""
 
 import contextlib
 import json

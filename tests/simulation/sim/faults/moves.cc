@@ -93,8 +93,8 @@ void World::start_a_copy() {
   });
 }
 
-/// Models daemon/members on each server: it contacts peers while it knows no leader, and notifies
-/// the leader when its recorded address is wrong.
+/// Models daemon/cluster/members on each server: it contacts peers while it knows no leader, and
+/// notifies the leader when its recorded address is wrong.
 void World::look_around() {
   timeline_.after(500 * milliseconds, [this] { look_around(); });
   for (const auto* group : {&servers_, &copies_}) {

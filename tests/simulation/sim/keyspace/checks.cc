@@ -12,10 +12,10 @@
 #include "api/etcd/validation.h"
 #include "api/grpc/protobuf.h"
 #include "base/core/assert.h"
-#include "daemon/request/list_output.h"
-#include "daemon/tables/etcd/versions.h"
-#include "daemon/tables/key.h"
-#include "daemon/tables/row.h"
+#include "daemon/core/request/list_output.h"
+#include "daemon/core/tables/etcd/versions.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/core/tables/row.h"
 
 namespace conclave::daemon::etcd {
 namespace {

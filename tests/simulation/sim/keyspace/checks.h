@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "daemon/command/outcome.h"
-#include "daemon/etcd/service/responses.h"
-#include "daemon/store/rows.h"
-#include "daemon/tables/etcd/range.h"
+#include "daemon/core/command/outcome.h"
+#include "daemon/core/store/rows.h"
+#include "daemon/core/tables/etcd/range.h"
+#include "daemon/ports/etcd/service/responses.h"
 #include "tests/simulation/sim/keyspace/model.h"
 
 namespace conclave::daemon::etcd {

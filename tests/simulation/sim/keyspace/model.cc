@@ -8,7 +8,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/thresholds.h"
-#include "daemon/state/etcd/writer.h"
+#include "daemon/core/state/etcd/writer.h"
 
 namespace conclave::daemon::etcd {
 namespace {

@@ -11,8 +11,8 @@
 
 #include "api/etcd/errors.h"
 #include "api/etcd/watch.h"
-#include "daemon/command/etcd_commands.h"
-#include "daemon/tables/etcd/keyspace.h"
+#include "daemon/core/command/etcd_commands.h"
+#include "daemon/core/tables/etcd/keyspace.h"
 
 namespace conclave::daemon::etcd {
 

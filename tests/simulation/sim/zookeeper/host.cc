@@ -5,7 +5,7 @@
 #include <chrono>
 #include <utility>
 
-#include "daemon/state/state_machine.h"
+#include "daemon/core/state/state_machine.h"
 #include "tests/simulation/sim/mutant.h"
 #include "tests/simulation/sim/replica.h"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Runs the real daemon/zookeeper/connection on a simulated server, without access control.
+/// Runs the real daemon/ports/zookeeper/connection on a simulated server, without access control.
 
 #include <cstddef>
 #include <cstdint>
@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "daemon/zookeeper/connection/connections.h"
+#include "daemon/ports/zookeeper/connection/connections.h"
 #include "tests/simulation/sim/server.h"
 
 namespace conclave::sim {

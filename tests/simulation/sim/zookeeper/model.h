@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "api/zookeeper/protocol.h"
-#include "daemon/command/zookeeper_commands.h"
+#include "daemon/core/command/zookeeper_commands.h"
 
 namespace conclave::sim {
 

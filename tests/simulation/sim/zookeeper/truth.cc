@@ -4,7 +4,7 @@
 
 #include <variant>
 
-#include "daemon/tables/zookeeper/nodes.h"
+#include "daemon/core/tables/zookeeper/nodes.h"
 #include "tests/simulation/sim/observer.h"
 
 namespace conclave::sim {

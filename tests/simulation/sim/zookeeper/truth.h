@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "daemon/store/rows.h"
+#include "daemon/core/store/rows.h"
 #include "tests/simulation/sim/timeline.h"
 #include "tests/simulation/sim/zookeeper/model.h"
 

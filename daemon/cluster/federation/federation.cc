@@ -1,0 +1,274 @@
+#include "daemon/cluster/federation/federation.h"
+
+#include <algorithm>
+
+#include "api/http/body_stream.h"
+#include "api/rest/respond.h"
+#include "base/run/run_on.h"
+#include "base/run/sleep.h"
+#include "daemon/cluster/federation/directory.h"
+#include "daemon/core/tables/federation.h"
+#include "daemon/core/tables/members.h"
+#include "daemon/core/tables/row.h"
+
+namespace conclave::daemon {
+namespace {
+
+constexpr Nanos update_period = std::chrono::seconds(1);
+/// Changes that come together are published together.
+constexpr Nanos update_pause = std::chrono::milliseconds(20);
+/// Long enough for the leader to raise the feature level.
+constexpr Nanos federation_change_max = std::chrono::seconds(5);
+
+/// The reply to the request that ends a link may still have to use it.
+Task<void> close_soon(Loop* main, std::shared_ptr<Link> link, std::string reason) {
+  co_await sleep_for(*main, update_period);
+  link->calls->close(reason);
+}
+
+}  // namespace
+
+Federation::Federation(FederationParts parts)
+    : parts_(std::move(parts)),
+      links_(parts_, [this] { poke(); }),
+      replicator_(parts_, links_),
+      mirrors_(parts_, links_),
+      update_job_(parts_.jobs.add({.name = "federation",
+                                   .period = update_period,
+                                   .end = [this] { close_links(); },
+                                   .run = [this] { return update(); }})),
+      news_job_(parts_.jobs.add({.name = "federation_table",
+                                 .log_as = "wan",
+                                 .run = [this](JobRun) { return store_news(); }})) {
+  if (!parts_.options.join.empty() || parts_.options.look_up) add_join_job();
+  gauges_of(parts_.options.datacenter);
+  parts_.replica.on_changes([this](const std::shared_ptr<const ChangeSet>& changes) {
+    if (changes->changed_federation) refresh();
+  });
+  parts_.replica.on_leadership([this](bool) { poke(); });
+  refresh();
+  publish();
+}
+
+void Federation::close_links() {
+  for (const auto& link : links_.all()) link->calls->close("this node is stopping");
+}
+
+void Federation::renew_links() {
+  for (const auto& link : links_.all()) {
+    if (link->key_id.empty()) link->calls->close("reconnecting with TLS verification");
+  }
+}
+
+std::shared_ptr<const FederationView> Federation::view() const {
+  const std::lock_guard lock(view_mutex_);
+  return view_;
+}
+
+Task<api::Response> Federation::call(Loop* loop, std::string datacenter, api::Request request,
+                                     std::string node, std::shared_ptr<api::CallCancel> cancel) {
+  if (loop == &parts_.main) {
+    auto response = co_await links_.call(std::move(datacenter), std::move(request), std::move(node),
+                                         std::move(cancel));
+    co_return response ? std::move(*response) : api::error_response(response.error());
+  }
+  const auto on_main = std::make_shared<api::CallCancel>();
+  if (cancel != nullptr) {
+    if (cancel->is_cancelled()) on_main->cancel();
+    cancel->set([this, on_main] { parts_.main.post([on_main] { on_main->cancel(); }); });
+  }
+  api::Response response = co_await run_on(
+      parts_.main,
+      call(&parts_.main, std::move(datacenter), std::move(request), std::move(node), on_main));
+  co_return api::from_loop(parts_.main, std::move(response));
+}
+
+LinkHello Federation::self() const {
+  LinkHello hello;
+  hello.datacenter = parts_.options.datacenter;
+  hello.cluster_id = parts_.cluster().id;
+  if (const auto* own = find_datacenter(parts_.stored, hello.datacenter)) {
+    hello.generation = own->generation;
+  }
+  hello.server_id = parts_.options.server.id;
+  hello.server_name = parts_.options.server.name;
+  hello.has_acl = parts_.has_acl();
+  hello.primary = parts_.primary();
+  return hello;
+}
+
+void Federation::poke() {
+  is_changed_ = true;
+  update_job_.wake(update_pause);
+}
+
+void Federation::refresh() {
+  const ReadSnapshot snapshot = parts_.reader.open();
+  const std::string_view row = snapshot.rows().get(federation_key()).value_or("");
+  if (row == stored_row_) return;
+  stored_row_ = row;
+  parts_.stored = decode_row<api::Federation>(row);
+  authorize_links();
+  publish();
+  poke();
+}
+
+Task<Result<void>> Federation::change(Edit edit) {
+  const Nanos deadline = parts_.clock.boot_now() + federation_change_max;
+  for (;;) {
+    refresh();
+    api::Federation next = parts_.stored;
+    if (auto edited = edit(next); !edited || next == parts_.stored) co_return edited;
+    const auto outcome =
+        co_await parts_.replica.propose({.body = SetFederation{std::move(next)}, .request_id = {}});
+    refresh();
+    if (outcome && outcome->done) co_return Result<void>();
+    const bool is_last = parts_.clock.boot_now() >= deadline || parts_.jobs.is_stopped();
+    if (!outcome && (is_last || outcome.error().code != ErrorCode::failed)) {
+      co_return std::unexpected(outcome.error());
+    }
+    if (is_last) co_return fail(ErrorCode::unavailable, "the table of datacenters keeps changing");
+    co_await sleep_for(parts_.main, update_pause);
+  }
+}
+
+JobResult Federation::update() {
+  refresh();
+  const bool has_leader = !parts_.replica.leader().leader_address.empty();
+  is_changed_ |= std::exchange(had_leader_, has_leader) != has_leader ||
+                 is_secondary() != parts_.is_secondary();
+  // Round-trip times change without notice.
+  if (std::exchange(is_changed_, false) || !links_.all().empty()) publish();
+  news_job_.wake();
+  dial_missing();
+  replicator_.follow_primary();
+  mirrors_.update();
+  return {};
+}
+
+void Federation::follow_news(api::Federation& federation) const {
+  const LinkHello own = self();
+  for (const auto& link : links_.all()) {
+    if (!link->is_usable() || link->heard.datacenters.empty()) continue;
+    merge_entries(federation, own, link->peer, !link->key_id.empty(), link->heard.datacenters);
+  }
+}
+
+/// Each server enters itself, and the leader notes those that have gone.
+void Federation::follow_members(api::Federation& federation) const {
+  api::Datacenter& own = own_entry(federation, self());
+  const std::vector<api::WanServer> before = own.servers;
+  const ReadSnapshot snapshot = parts_.reader.open();
+  const auto member_status = [&](const api::WanServer& server) {
+    const auto member = find_member(snapshot.rows(), server.name);
+    return member && member->id == server.id ? static_cast<api::MemberStatus>(member->status)
+                                             : api::MemberStatus::none;
+  };
+  api::WanServer me = parts_.options.server;
+  me.has_left = is_leaving_;
+  if (member_status(me) == api::MemberStatus::alive) {
+    std::erase_if(own.servers, [&](const api::WanServer& one) { return one.id == me.id; });
+    own.servers.push_back(std::move(me));
+    std::ranges::sort(own.servers, {}, &api::WanServer::name);
+  }
+  if (parts_.jobs.is_leading()) {
+    std::erase_if(own.servers, [&](const api::WanServer& one) {
+      return member_status(one) == api::MemberStatus::none;
+    });
+    for (api::WanServer& server : own.servers) {
+      server.has_left |= member_status(server) == api::MemberStatus::left;
+    }
+  }
+  // The time keeps the version rising even if a recovery has lost the last one.
+  const auto seconds =
+      static_cast<std::uint64_t>(parts_.clock.wall_now() / std::chrono::seconds(1));
+  if (own.servers != before) own.version = std::max(own.version + 1, seconds);
+}
+
+Task<JobResult> Federation::store_news() {
+  if (!had_leader_ || (stored_row_.empty() && links_.all().empty())) co_return JobResult();
+  std::vector<std::pair<std::shared_ptr<Link>, std::vector<api::Datacenter>>> heard;
+  for (const auto& link : links_.all()) {
+    if (link->is_usable() && !link->heard.datacenters.empty()) {
+      heard.emplace_back(link, link->heard.datacenters);
+    }
+  }
+  const auto done = co_await change([this](api::Federation& federation) {
+    follow_members(federation);
+    follow_news(federation);
+    std::erase_if(federation.keys, [&](const api::LinkKey& key) {
+      return key.datacenter.empty() && key.expires_at <= parts_.clock.wall_now();
+    });
+    return Result<void>();
+  });
+  for (const auto& [link, entries] : heard) {
+    if (done && link->heard.datacenters == entries) link->heard.datacenters.clear();
+  }
+  co_return done ? done : fail("cannot update the table of datacenters yet", done.error());
+}
+
+void Federation::authorize_links() {
+  const LinkHello own = self();
+  for (const auto& link : links_.all()) {
+    if (link->is_trial || !link->is_allowed) continue;
+    LinkHello peer = link->peer;
+    peer.is_join = false;
+    peer.generation = succession_of(peer.generation);
+    const auto allowed =
+        check_link(parts_.stored, own, peer, link->key_id, parts_.clock.wall_now());
+    const api::Datacenter* known = find_datacenter(parts_.stored, peer.datacenter);
+    // Its tombstone stays until its news has been stored.
+    const bool has_rejoined = known != nullptr && known->is_removed &&
+                              link->peer.generation > known->generation && link->key_id.empty();
+    if (allowed || has_rejoined) continue;
+    link->is_allowed = false;
+    parts_.main.spawn("unlink", close_soon(&parts_.main, link, allowed.error().message));
+  }
+}
+
+Federation::LinkGauges& Federation::gauges_of(const std::string& datacenter) {
+  if (const auto at = gauges_.find(datacenter); at != gauges_.end()) return at->second;
+  const std::vector<Label> labels{{"datacenter", datacenter}};
+  const LinkGauges gauges{
+      parts_.metrics.gauge("conclave.datacenter.down",
+                           "1 if this server cannot reach that datacenter", labels),
+      parts_.metrics.gauge("conclave.datacenter.rtt_seconds", "Round-trip time to that datacenter",
+                           labels)};
+  return gauges_.emplace(datacenter, gauges).first->second;
+}
+
+void Federation::publish() {
+  const auto view = std::make_shared<const FederationView>(view_of(parts_, links_));
+  {
+    const std::lock_guard lock(view_mutex_);
+    view_ = view;
+  }
+  is_secondary_ = parts_.is_secondary();
+  for (const api::DatacenterStatus& other : view->others) gauges_of(other.name);
+  for (auto& [name, gauges] : gauges_) {
+    const api::DatacenterStatus* other = view->find(name);
+    gauges.down.set(other != nullptr && !other->is_up ? 1 : 0);
+    gauges.rtt.set(other != nullptr ? other->rtt_ms / 1000 : 0);
+  }
+  LinkNews news{.is_leader = parts_.jobs.is_leading(),
+                .has_leader = readiness_of(readiness_facts(parts_.replica)) == Readiness::ready,
+                .feature_level = supported_feature_level,
+                .primary = parts_.has_acl() ? parts_.primary() : "",
+                .reaches = reaches_of(links_),
+                .datacenters = parts_.stored.datacenters};
+  std::erase_if(news.datacenters,
+                [](const api::Datacenter& one) { return one.is_removed || one.servers.empty(); });
+  links_.announce(std::move(news));
+}
+
+Task<void> Federation::leave() {
+  if (links_.all().empty()) co_return;
+  is_leaving_ = true;
+  co_await change([this](api::Federation& federation) {
+    follow_members(federation);
+    return Result<void>();
+  });
+  co_await sleep_for(parts_.main, update_period);  // For the news to get there.
+}
+
+}  // namespace conclave::daemon

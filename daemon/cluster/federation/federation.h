@@ -1,0 +1,127 @@
+#pragma once
+
+/// This server's part in a federation of datacenters: it keeps the table of datacenters current,
+/// opens and accepts links, and sends requests on them. Each datacenter has its own log, and no
+/// commit waits for another. Main thread, unless a method says otherwise.
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "api/model/security_report.h"
+#include "daemon/cluster/federation/acl_replicator.h"
+#include "daemon/cluster/federation/mirrors.h"
+#include "daemon/cluster/federation/view.h"
+
+namespace conclave::daemon {
+
+class Federation {
+ public:
+  /// Construct it before the replica starts.
+  explicit Federation(FederationParts parts);
+
+  FederationParts& parts() { return parts_; }
+  Links& links() { return links_; }
+  MirrorFollower& mirrors() { return mirrors_; }
+
+  /// Takes a connection whose purpose is a link.
+  void accept(std::shared_ptr<FramedStream> stream, Hello hello);
+  /// Closes the links that are protected like the cluster's own connections, which have changed.
+  void renew_links();
+  /// Tells the other datacenters that this server leaves; stay() if it then does not.
+  Task<void> leave();
+  void stay() { is_leaving_ = false; }
+
+  // Any loop.
+  std::shared_ptr<const FederationView> view() const;
+  bool is_secondary() const { return is_secondary_.load(std::memory_order_relaxed); }
+  /// Links::call(), with errors as responses. `loop` is the caller's, to which `cancel` belongs.
+  Task<api::Response> call(Loop* loop, std::string datacenter, api::Request request,
+                           std::string node, std::shared_ptr<api::CallCancel> cancel);
+
+  // What operators ask for: operations.cc.
+  /// "host" or "host:port". Returns when the other datacenter is in the table.
+  Task<Result<void>> join(std::string address);
+  Task<Result<api::NewJoinToken>> create_link_token(api::LinkTokenRequest request);
+  /// With `is_plan`, changes nothing on either side.
+  Task<Result<api::LinkPlan>> link(api::LinkRequest request, bool is_plan);
+  Task<Result<void>> unlink(std::string datacenter);
+  Task<Result<void>> set_primary(api::PrimaryRequest request, bool is_plan);
+  /// Ends the pause of a recovered cluster, which becomes the successor. False: there was none.
+  Task<Result<bool>> resume();
+  Task<api::FederationReport> report();
+  Task<AclReplication> replication() { co_return replicator_.status(); }
+
+ private:
+  /// The attempts to reach one server.
+  struct Dialling {
+    Nanos next_at{};
+    unsigned failures = 0;
+  };
+  /// The attempts to reach the configured addresses.
+  struct Joining {
+    Nanos pause{};
+    std::int64_t failures = 0;  ///< Counts the attempts since the pause has reached its maximum.
+    bool has_joined = false;
+  };
+  /// A server of a cluster that has a successor has tried to link.
+  struct Conflict {
+    std::string server;
+    Nanos at{};
+  };
+  struct LinkGauges {
+    Gauge& down;
+    Gauge& rtt;
+  };
+  using Edit = std::function<Result<void>(api::Federation&)>;
+
+  LinkHello self() const;
+  void refresh();
+  /// Commits an edit of the stored table. It is called again if another server changes it first.
+  Task<Result<void>> change(Edit edit);
+  void poke();
+  void close_links();
+  JobResult update();
+  void follow_news(api::Federation& federation) const;
+  void follow_members(api::Federation& federation) const;
+  Task<JobResult> store_news();
+  void authorize_links();
+  void publish();
+  LinkGauges& gauges_of(const std::string& datacenter);
+
+  // dialling.cc
+  Task<void> receive(std::shared_ptr<FramedStream> stream, Hello hello);
+  Task<Result<void>> admit(HandshakeResult handshake);
+  Task<Result<void>> connect(std::string address, std::optional<RawLinkKey> key, bool is_join);
+  void dial_missing();
+  Task<void> dial_server(std::string datacenter, api::WanServer server);
+  void add_join_job();
+  Task<JobResult> join_configured();
+
+  Task<Result<HandshakeResult>> dial_any(LinkToken token, LinkHello hello);
+  Task<Result<api::LinkPlan>> plan_link(LinkToken token, bool is_independent);
+  Task<Result<void>> await_entry(std::string datacenter);
+
+  FederationParts parts_;
+  Links links_;
+  AclReplicator replicator_;
+  MirrorFollower mirrors_;
+  Job& update_job_;
+  Job& news_job_;
+  Joining joining_;
+  std::string stored_row_;
+  std::map<std::string, Dialling> dialling_;  ///< By server ID.
+  std::map<std::string, LinkGauges> gauges_;
+  std::map<std::string, Conflict> conflicts_;  ///< By datacenter.
+  Repeats logged_;
+  bool is_changed_ = true;  ///< The view and the news are out of date.
+  bool is_leaving_ = false;
+  bool had_leader_ = false;
+  std::atomic<bool> is_secondary_ = false;
+  mutable std::mutex view_mutex_;
+  std::shared_ptr<const FederationView> view_;
+};
+
+}  // namespace conclave::daemon

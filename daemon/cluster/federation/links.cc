@@ -1,0 +1,360 @@
+#include "daemon/cluster/federation/links.h"
+
+#include <algorithm>
+#include <set>
+#include <span>
+
+#include "api/codec/reader.h"
+#include "api/codec/writer.h"
+#include "api/http/target.h"
+#include "api/model/agent_catalog.h"
+#include "api/query/options.h"
+#include "api/rpc/repeat.h"
+#include "base/core/assert.h"
+#include "base/core/bytes.h"
+#include "base/run/log.h"
+#include "daemon/cluster/federation/directory.h"
+
+namespace conclave::daemon {
+namespace {
+
+constexpr Nanos ping_period = std::chrono::seconds(1);
+/// News causes load, and load changes round-trip times, so these alone are not announced at once.
+constexpr Nanos rtt_news_period = std::chrono::seconds(15);
+constexpr std::size_t trial_bytes_max = 256 << 20;
+const api::RpcOptions link_limits{.calls_max = 16'384, .queued_bytes_max = 64 << 20};
+
+/// The body of RpcMethod::link_request.
+std::string envelope(std::string_view destination, std::string_view origin,
+                     std::string_view request) {
+  std::string body;
+  append_sized(body, destination);
+  append_sized(body, origin);
+  return body.append(request);
+}
+
+/// The link was accepted before verify_incoming was set.
+bool lacks_certificate(const Link& link, const NodeTls& own) {
+  if (link.has_dialled || !link.key_id.empty() || !own.demands_certificate()) return false;
+  const auto& tls = link.calls->stream().tls();
+  return !tls || !tls->has_certificate();
+}
+
+bool is_unsent(const Error& error) {
+  return error.code == ErrorCode::io || error.code == ErrorCode::too_many;
+}
+
+/// The first of `paths` that is not in `tried`, to which it is added; nullptr if there is none.
+std::shared_ptr<Link> next_link(const std::vector<Path>& paths,
+                                std::set<std::shared_ptr<Link>>& tried) {
+  for (const Path& path : paths) {
+    if (tried.insert(path.link).second) return path.link;
+  }
+  return nullptr;
+}
+
+/// Ends when the caller cancels, and a repeatable request also when it is to move to another link.
+Task<Result<api::RpcReply>> call_on(std::shared_ptr<Link> link, std::string body, bool may_move,
+                                    std::shared_ptr<api::CallCancel> cancel) {
+  const auto call = std::make_shared<api::CallCancel>();
+  if (cancel != nullptr) {
+    cancel->set([call] { call->cancel(); });
+    if (cancel->is_cancelled()) call->cancel();
+  }
+  const auto place =
+      may_move ? link->movable.insert(link->movable.end(), call) : link->movable.end();
+  auto reply = co_await link->calls->call(link_request_rpc.method, std::move(body),
+                                          link_request_rpc.timeout, call);
+  if (may_move) link->movable.erase(place);
+  if (cancel != nullptr) cancel->set(nullptr);
+  co_return reply;
+}
+
+}  // namespace
+
+Error unreachable_error() {
+  return {ErrorCode::failed, "Remote DC has no server currently reachable"};
+}
+
+Links::Links(FederationParts& parts, std::function<void()> changed)
+    : parts_(parts),
+      changed_(std::move(changed)),
+      setting_(std::make_shared<api::RpcSetting>(parts.main, link_limits, nullptr, nullptr,
+                                                 parts.metrics, "link")),
+      linked_(parts.main) {}
+
+std::shared_ptr<Link> Links::add(const HandshakeResult& handshake, bool is_trial) {
+  const auto link = std::make_shared<Link>(parts_.main, handshake);
+  const std::weak_ptr weak = link;
+  api::RpcHandlerTable handlers;
+  handlers.add(link_ping_rpc, [this, weak](const api::RpcPeer&, std::string body, const auto&) {
+    return on_ping(weak.lock(), std::move(body));
+  });
+  handlers.add(link_request_rpc, [this, weak](const api::RpcPeer&, std::string body, auto end) {
+    return on_request(weak.lock(), std::move(body), std::move(end));
+  });
+  const LinkHello& peer = link->peer;
+  const api::RpcIdentity identity{.node_id = peer.server_id,
+                                  .name = peer.server_name + "." + peer.datacenter,
+                                  .datacenter = peer.datacenter};
+  link->calls = std::make_shared<api::Duplex>(setting_, std::move(handlers), handshake.stream,
+                                              identity, handshake.has_dialled);
+  link->is_trial = is_trial;
+  handshake.stream->set_silence_max(2 * link_silence_max);
+  links_.push_back(link);
+  parts_.main.spawn("link", run(link));
+  parts_.main.spawn("link pings", ping_until_closed(link));
+  return link;
+}
+
+Task<void> Links::run(std::shared_ptr<Link> link) {
+  const LinkHello& peer = link->peer;
+  if (!link->is_trial) log_info("wan", "linked to {}.{}", peer.server_name, peer.datacenter);
+  if (parts_.jobs.is_stopped()) link->calls->close("this node is stopping");
+  linked_.notify_all();
+  changed_();
+  const Error ended = co_await api::Duplex::run(link->calls);
+  const std::size_t removed = links_.remove(link);
+  CONCLAVE_ASSERT_WHY(removed == 1, "a link is listed once, until its connection ends");
+  link->wake.notify_all();
+  if (link->is_trial || parts_.jobs.is_stopped()) co_return;
+  log_warn("wan", "lost the link to {}.{}: {}", peer.server_name, peer.datacenter, ended.message);
+  problems_[peer.datacenter] = peer.server_name + ": " + ended.message;
+  patient_until_[peer.datacenter] = {};
+  changed_();
+}
+
+Task<void> Links::ping_until_closed(std::shared_ptr<Link> link) {
+  std::uint64_t told_news = 0;
+  std::uint64_t told_directory = 0;
+  while (link->calls->stream().is_open()) {
+    std::string body;
+    if (std::exchange(told_news, news_number_) != news_number_) body = news_;
+    if (std::exchange(told_directory, directory_number_) != directory_number_) body = full_news_;
+    if (link->is_trial) body.clear();
+    const Nanos began = parts_.clock.boot_now();
+    const auto reply = co_await link->calls->call(link_ping_rpc.method, std::move(body),
+                                                  link_ping_rpc.timeout, nullptr);
+    const Nanos took = parts_.clock.boot_now() - began;
+    if (!reply) {
+      // A peer that is stopping still answers the requests that it has.
+      if (took < link_silence_max) co_await link->wake.wait_for(link_silence_max - took);
+      link->calls->close(took < link_silence_max
+                             ? reply.error().message
+                             : "no response for " + format_duration(link_silence_max));
+    } else {
+      const bool is_first = link->rtt.value() == Nanos{};
+      link->rtt.add(took);
+      if (is_first) changed_();
+    }
+    if (link->calls->stream().is_revoked()) link->calls->close("a certificate was revoked");
+    if (lacks_certificate(*link, parts_.tls)) link->calls->close("a certificate is required now");
+    if (reply && told_news == news_number_) co_await link->wake.wait_for(ping_period - took);
+  }
+}
+
+void Links::announce(LinkNews news) {
+  std::vector<api::Datacenter> directory = std::exchange(news.datacenters, {});
+  std::string text = api::to_json(news);
+  LinkNews timeless = news;
+  for (Reach& reach : timeless.reaches) reach.rtt_us = 0;
+  const std::string before = std::exchange(timeless_news_, api::to_json(timeless));
+  const bool is_new_directory = directory != directory_;
+  const Nanos now = parts_.clock.boot_now();
+  const bool is_due = text != news_ && now - announced_at_ >= rtt_news_period;
+  if (!is_new_directory && before == timeless_news_ && !is_due) return;
+  announced_at_ = now;
+  news_ = std::move(text);
+  news.datacenters = directory_ = std::move(directory);
+  full_news_ = api::to_json(news);
+  ++news_number_;
+  if (is_new_directory) ++directory_number_;
+  for (const auto& link : links_) link->wake.notify_all();
+}
+
+Task<Result<api::RpcReply>> Links::on_ping(std::shared_ptr<Link> link, std::string body) {
+  if (link == nullptr || body.empty() || link->is_trial) co_return api::RpcReply("");
+  CONCLAVE_CO_TRY_ASSIGN(auto news, api::decode_body<LinkNews>(body));
+  if (news.datacenters.empty()) news.datacenters = std::move(link->heard.datacenters);
+  link->heard = std::move(news);
+  move_calls(link->peer.datacenter);
+  linked_.notify_all();
+  changed_();
+  co_return api::RpcReply("");
+}
+
+/// Like an agent, this server leaves one that is stalled or has no leader, if another one leads.
+void Links::move_calls(const std::string& datacenter) {
+  const std::vector<Path> paths = paths_to(datacenter);
+  if (paths.empty() || !paths.front().link->heard.is_leader) return;
+  for (const Path& path : std::span(paths).subspan(1)) {
+    if (path.link->heard.has_leader) continue;
+    ++path.link->moves;
+    for (const auto& call : path.link->movable) call->cancel();
+  }
+}
+
+std::vector<Path> Links::paths_to(const std::string& datacenter) const {
+  std::vector<Path> direct;
+  std::vector<Path> relayed;
+  for (const auto& link : links_) {
+    if (link->is_usable() && link->peer.datacenter == datacenter) {
+      direct.push_back({link, link->rtt.value()});
+    }
+  }
+  std::ranges::sort(direct, {}, [](const Path& path) {
+    return std::tuple(!path.link->heard.is_leader, !path.link->heard.has_leader, path.rtt);
+  });
+  if (!direct.empty() || key_of(parts_.stored, datacenter) != nullptr) return direct;
+  const api::Datacenter* entry = find_datacenter(parts_.stored, datacenter);
+  for (const auto& link : links_) {
+    const auto reach = std::ranges::find(link->heard.reaches, datacenter, &Reach::datacenter);
+    if (!link->is_usable() || reach == link->heard.reaches.end()) continue;
+    // A keyed peer never gets the requests for a datacenter that is trusted more than it is.
+    if (!link->key_id.empty() && (entry == nullptr || !entry->is_behind_hub)) continue;
+    const std::chrono::microseconds rest(std::min<std::uint64_t>(reach->rtt_us, UINT32_MAX));
+    relayed.push_back({link, link->rtt.value() + rest});
+  }
+  std::ranges::sort(relayed, {}, &Path::rtt);
+  return relayed;
+}
+
+/// A server that has just started, or has just learnt of a datacenter, is still dialling.
+Task<void> Links::await_first_link(std::string datacenter) {
+  const auto until =
+      patient_until_.try_emplace(datacenter, parts_.clock.boot_now() + link_silence_max).first;
+  while (parts_.clock.boot_now() < until->second && paths_to(datacenter).empty() &&
+         problems_[datacenter].empty()) {
+    co_await linked_.wait_for(std::chrono::milliseconds(100));
+  }
+}
+
+Task<Result<api::Response>> Links::call(std::string datacenter, api::Request request,
+                                        std::string node, std::shared_ptr<api::CallCancel> cancel) {
+  if (!is_linked(parts_.stored, datacenter)) co_return std::unexpected(api::no_path_error());
+  co_await await_first_link(datacenter);
+  request.set_header(api::takes_body_header, "1");
+  const Nanos began = parts_.clock.boot_now();
+  const auto wait =
+      request.header(api::lease_header).empty() ? api::wait_of(request, {}) : std::nullopt;
+  const std::size_t write = api::is_read(request) || wait ? 0 : 1;
+  Error failure = unreachable_error();
+  std::set<std::shared_ptr<Link>> tried;
+  while (const auto link = next_link(paths_to(datacenter), tried)) {
+    const std::uint64_t moves = link->moves;
+    writes_ += write;
+    auto reply = co_await call_on(
+        link, envelope(datacenter, parts_.options.datacenter, api::encode_forwarded(request, node)),
+        api::may_be_repeated(request) && link->peer.datacenter == datacenter, cancel);
+    CONCLAVE_ASSERT_WHY(writes_ >= write, "writes_ counts the forwarded writes in flight");
+    writes_ -= write;
+    if (reply) co_return api::decode_answer(std::move(*reply));
+    const Error& error = reply.error();
+    // A call that was moved may later move back.
+    if (link->moves != moves) tried.erase(link);
+    const bool is_unknown = error.code == ErrorCode::unknown_outcome;
+    if (!is_unknown && !is_unsent(error)) co_return std::unexpected(error);
+    if (is_unknown && !api::is_read(request)) {
+      failure = {error.code, api::unknown_write(error.message)};
+    } else if (error.code == ErrorCode::too_many && failure.code != ErrorCode::unknown_outcome) {
+      failure = error;
+    }
+    if ((is_unknown && !api::may_be_repeated(request)) || (cancel && cancel->is_cancelled())) break;
+    if (!wait) continue;
+    const Nanos rest = *wait - (parts_.clock.boot_now() - began);
+    request.target =
+        api::with_wait(request.target, std::max<Nanos>(rest, std::chrono::milliseconds(1)));
+  }
+  co_return std::unexpected(failure);
+}
+
+Task<Result<std::string>> Links::read_on(std::shared_ptr<Link> link, api::Request request) {
+  request.set_header(api::takes_body_header, "1");
+  CONCLAVE_CO_TRY_ASSIGN(auto reply,
+                         co_await link->calls->call(
+                             link_request_rpc.method,
+                             envelope(link->peer.datacenter, parts_.options.datacenter,
+                                      api::encode_forwarded(request, parts_.options.server.name)),
+                             link_request_rpc.timeout, nullptr));
+  co_return co_await body_of(api::decode_answer(std::move(reply)), trial_bytes_max);
+}
+
+Task<Result<api::RpcReply>> Links::on_request(std::shared_ptr<Link> link, std::string body,
+                                              std::shared_ptr<api::CallEnd> end) {
+  if (link == nullptr || !link->is_allowed) co_return fail(ErrorCode::io, "the link is closing");
+  ByteReader in(body);
+  const std::string destination(in.sized());
+  const std::string origin(in.sized());
+  if (!in.ok() || origin.empty()) co_return fail(ErrorCode::corrupt, "malformed request on a link");
+  const bool is_direct = origin == link->peer.datacenter;
+  if (destination != parts_.options.datacenter) {
+    if (!is_direct || link->is_trial) {
+      co_return fail(ErrorCode::io, "a request is relayed only once");
+    }
+    co_return co_await relay(destination, std::move(body), std::move(end));
+  }
+  // A third datacenter may not have heard yet that the origin was unlinked.
+  const api::Datacenter* sender = find_datacenter(parts_.stored, origin);
+  if (!is_direct && sender != nullptr && sender->is_removed) {
+    co_return fail(ErrorCode::io, origin + " was unlinked");
+  }
+  CONCLAVE_CO_TRY_ASSIGN(auto forwarded, api::decode_forwarded(in.rest()));
+  api::Request& request = forwarded.request;
+  request.set_header(api::agent_write_header, "");
+  request.set_header(api::origin_header, origin);
+  const auto& keys = parts_.stored.keys;
+  const auto key = std::ranges::find(keys, link->key_id, &api::LinkKey::id);
+  if (is_direct && key != keys.end() && key->shares_tokens) request.set_header(replica_header, "1");
+  co_return api::encode_answer(co_await serve_(std::move(request), std::move(end)));
+}
+
+Task<Result<api::RpcReply>> Links::relay(std::string datacenter, std::string body,
+                                         std::shared_ptr<api::CallEnd> end) {
+  const auto cancel = std::make_shared<api::CallCancel>();
+  end->on_abandoned([cancel] { cancel->cancel(); });
+  std::set<std::shared_ptr<Link>> tried;
+  while (const auto link = next_link(paths_to(datacenter), tried)) {
+    if (link->peer.datacenter != datacenter || cancel->is_cancelled()) break;
+    auto reply =
+        co_await link->calls->call(link_request_rpc.method, body, link_request_rpc.timeout, cancel);
+    if (reply || !is_unsent(reply.error())) co_return reply;
+  }
+  co_return fail(ErrorCode::io, unreachable_error().message);
+}
+
+void Links::say_goodbye() {
+  setting_->refuses_calls = true;
+  for (const auto& link : links_) link->calls->served().say_goodbye();
+}
+
+bool Links::is_busy() const {
+  return writes_ > 0 || std::ranges::any_of(links_, [](const auto& link) {
+           return link->calls->served().may_call() || link->calls->served().has_replies();
+         });
+}
+
+Task<Result<std::string>> body_of(Result<api::Response> response, std::size_t bytes_max) {
+  if (!response) co_return std::unexpected(response.error());
+  std::string body;
+  if (auto* text = std::get_if<std::string>(&response->body)) body = std::move(*text);
+  if (auto* shared = std::get_if<api::SharedBody>(&response->body); shared && *shared) {
+    body = **shared;
+  }
+  while (auto* stream = std::get_if<std::unique_ptr<api::BodyStream>>(&response->body)) {
+    CONCLAVE_CO_TRY_ASSIGN(const auto piece, co_await (*stream)->next());
+    if (piece.empty()) break;
+    body += piece;
+    if (body.size() > bytes_max) {
+      co_return fail(ErrorCode::too_large,
+                     "the response has more than " + std::to_string(bytes_max >> 20) + " MiB");
+    }
+  }
+  if (response->status == 200) co_return body;
+  const int status = response->status;
+  co_return fail(status == 403   ? ErrorCode::denied
+                 : status == 410 ? ErrorCode::conflict
+                                 : ErrorCode::failed,
+                 std::move(body));
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,134 @@
+#pragma once
+
+/// This server's connections to the servers of other datacenters, and the requests on them. A pair
+/// of servers needs one connection, which either may open. A link carries only pings and HTTP
+/// requests, so its peer can neither propose nor vote nor join. Main thread.
+
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "api/rpc/duplex.h"
+#include "api/rpc/forwarded.h"
+#include "base/run/condition.h"
+#include "daemon/cluster/federation/distances.h"
+#include "daemon/cluster/federation/handshake.h"
+
+namespace conclave::daemon {
+
+/// Only links answer these two calls, and their handshake has authenticated the peer. The body of a
+/// ping is the caller's news, or empty.
+inline constexpr api::RpcRow link_ping_rpc{api::RpcMethod::link_ping, api::RpcCaller::any_node,
+                                           link_silence_max};
+/// The body is an HTTP request in an envelope, which relays pass on undecoded. The timeout is long
+/// because the other side has its own deadlines, and pings find out if it is gone.
+inline constexpr api::RpcRow link_request_rpc{api::RpcMethod::link_request,
+                                              api::RpcCaller::any_node, std::chrono::hours(48)};
+
+/// Added to a request whose link may copy the global ACL objects. No client can send it.
+inline constexpr std::string_view replica_header = "x-conclave-replica";
+
+/// Consul's words, which clients look for.
+Error unreachable_error();
+
+struct Link {
+  Link(Loop& main, const HandshakeResult& handshake)
+      : peer(handshake.peer),
+        key_id(handshake.key_id),
+        has_dialled(handshake.has_dialled),
+        wake(main) {}
+
+  const LinkHello peer;
+  const std::string key_id;
+  const bool has_dialled;
+  std::shared_ptr<api::Duplex> calls;
+  bool is_trial = false;
+  bool is_allowed = true;  ///< False once its datacenter has been unlinked.
+  LinkNews heard;          ///< `datacenters` is emptied when they have been stored.
+  RoundTrip rtt;
+  Condition wake;  ///< There is news to send.
+  /// The calls under way that may be repeated on another link.
+  std::list<std::shared_ptr<api::CallCancel>> movable;
+  std::uint64_t moves = 0;  ///< How often they were told to.
+
+  bool is_usable() const { return is_allowed && !is_trial && calls->stream().is_open(); }
+};
+
+/// The way to a datacenter: a link to one of its servers, or to a hub that has one.
+struct Path {
+  std::shared_ptr<Link> link;
+  Nanos rtt{};
+};
+
+class Links {
+ public:
+  /// Answers a request of another datacenter. The response is never parked.
+  using Serve = std::function<Task<api::Response>(api::Request, std::shared_ptr<api::CallEnd>)>;
+
+  /// `changed` is called when a link has come or gone, or has heard news.
+  Links(FederationParts& parts, std::function<void()> changed);
+
+  /// Before the first add().
+  void serve_with(Serve serve) { serve_ = std::move(serve); }
+  std::shared_ptr<Link> add(const HandshakeResult& handshake, bool is_trial);
+  const std::list<std::shared_ptr<Link>>& all() const { return links_; }
+  void count_refusal() { setting_->refused.add(); }
+  /// Why the last link to that datacenter ended or could not be opened.
+  std::string& problem_of(const std::string& datacenter) { return problems_[datacenter]; }
+
+  /// Sends this to every peer, now and whenever one connects.
+  void announce(LinkNews news);
+
+  /// Best first. Hubs are used only if there is no link to the datacenter itself, and no key.
+  std::vector<Path> paths_to(const std::string& datacenter) const;
+
+  /// Has that datacenter answer the request. Tries its other servers if that is safe. `node`: the
+  /// one that the client asked. `cancel` may be null.
+  Task<Result<api::Response>> call(std::string datacenter, api::Request request, std::string node,
+                                   std::shared_ptr<api::CallCancel> cancel);
+  /// Sends a read on one link, and buffers the response. Any status but 200 is an error.
+  Task<Result<std::string>> read_on(std::shared_ptr<Link> link, api::Request request);
+
+  /// Tells the peers to send no more requests, because this server is stopping.
+  void say_goodbye();
+  /// After say_goodbye(): closing now could leave a write without a known outcome.
+  bool is_busy() const;
+
+ private:
+  Task<void> run(std::shared_ptr<Link> link);
+  Task<void> ping_until_closed(std::shared_ptr<Link> link);
+  Task<Result<api::RpcReply>> on_ping(std::shared_ptr<Link> link, std::string body);
+  Task<Result<api::RpcReply>> on_request(std::shared_ptr<Link> link, std::string body,
+                                         std::shared_ptr<api::CallEnd> end);
+  Task<Result<api::RpcReply>> relay(std::string datacenter, std::string body,
+                                    std::shared_ptr<api::CallEnd> end);
+  void move_calls(const std::string& datacenter);
+  Task<void> await_first_link(std::string datacenter);
+
+  FederationParts& parts_;
+  const std::function<void()> changed_;
+  const std::shared_ptr<api::RpcSetting> setting_;
+  Serve serve_;
+  std::list<std::shared_ptr<Link>> links_;
+  std::map<std::string, std::string> problems_;
+  /// By datacenter: until when requests wait for this process's first path to it.
+  std::map<std::string, Nanos> patient_until_;
+  Condition linked_;
+  // The news without and with the datacenters; each number rises when its text changes.
+  std::string news_;
+  std::string full_news_;
+  std::string timeless_news_;  ///< `news_` without round-trip times.
+  Nanos announced_at_{};
+  std::uint64_t news_number_ = 0;
+  std::uint64_t directory_number_ = 0;
+  std::vector<api::Datacenter> directory_;
+  std::size_t writes_ = 0;  ///< Sent, and neither answered nor expected to wait.
+};
+
+/// The body of a 200, up to `bytes_max`; an error with the text of any other response.
+Task<Result<std::string>> body_of(Result<api::Response> response, std::size_t bytes_max);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,28 @@
+#pragma once
+
+/// The commands that change what a mirror has, and those that make it follow its source. Pure.
+
+#include <string>
+#include <vector>
+
+#include "api/model/federation_report.h"
+#include "daemon/cluster/federation/mirror_feed.h"
+
+namespace conclave::daemon {
+
+/// The mirror of `datacenter` with more subjects. It copies everything again.
+Result<api::Mirror> with_subjects(const ReadRows& rows, const std::string& datacenter,
+                                  const api::MirrorRequest& request);
+/// The mirror without these subjects; without any if none are given.
+Result<api::Mirror> without_subjects(const ReadRows& rows, const std::string& datacenter,
+                                     const std::vector<std::string>& subjects);
+
+/// The commands that take `mirror` through one step, in order. If there are several, the mirror is
+/// marked as loading until the last. With position 0 the step is everything that the source has, so
+/// other keys are deleted. `now` is Unix time.
+std::vector<ChangeMirror> plan_mirror_step(const ReadRows& rows, const api::Mirror& mirror,
+                                           MirrorStep step, Nanos now);
+
+api::MirrorStatus status_of(const api::Mirror& mirror, Nanos now);
+
+}  // namespace conclave::daemon

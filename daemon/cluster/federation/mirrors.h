@@ -1,0 +1,51 @@
+#pragma once
+
+/// On the leader: follows the source of each mirror, and changes mirrors for operators. Main
+/// thread.
+
+#include <map>
+#include <string>
+
+#include "daemon/cluster/federation/links.h"
+#include "daemon/cluster/federation/mirror_plan.h"
+
+namespace conclave::daemon {
+
+class MirrorFollower {
+ public:
+  MirrorFollower(FederationParts& parts, Links& links);
+
+  /// Adds a job for each new mirror, and sets the gauges. Called once a second.
+  void update();
+
+  /// Fails unless the source lets the mirror's token read the subjects.
+  Task<Result<void>> add(std::string datacenter, api::MirrorRequest request);
+  Task<Result<void>> remove(std::string datacenter, std::vector<std::string> subjects);
+
+ private:
+  struct Followed {
+    Job* job = nullptr;
+    /// Cancels the request that waits at the source.
+    std::shared_ptr<api::CallCancel> cancel = std::make_shared<api::CallCancel>();
+  };
+  struct Gauges {
+    Gauge& age;
+    Gauge& stopped;
+  };
+
+  Gauges& gauges_of(const std::string& datacenter);
+  Task<JobResult> follow(JobRun run, std::string datacenter);
+  Task<Result<void>> advance(api::Mirror mirror);
+  Task<Result<std::string>> ask_source(api::Mirror mirror, bool is_probe);
+  /// ErrorCode::exists if another command has changed the mirror since it was read.
+  Task<Result<void>> commit(ChangeMirror command);
+  /// Stores what `change` returns for the present rows, and restarts the mirror's request.
+  Task<Result<void>> redefine(std::function<Result<api::Mirror>(const ReadRows&)> change);
+
+  FederationParts& parts_;
+  Links& links_;
+  std::map<std::string, Followed> followed_;  ///< By datacenter. A removed mirror keeps its job.
+  std::map<std::string, Gauges> gauges_;
+};
+
+}  // namespace conclave::daemon

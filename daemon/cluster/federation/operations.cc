@@ -1,0 +1,294 @@
+// What operators do: link and unlink datacenters, and move the primary.
+
+#include <fmt/format.h>
+#include <algorithm>
+
+#include "api/codec/reader.h"
+#include "api/codec/writer.h"
+#include "api/http/target.h"
+#include "api/query/options.h"
+#include "base/core/host_port.h"
+#include "base/core/text.h"
+#include "base/core/utc.h"
+#include "base/core/uuid.h"
+#include "base/run/log.h"
+#include "base/run/random.h"
+#include "base/run/sleep.h"
+#include "daemon/cluster/federation/directory.h"
+#include "daemon/cluster/federation/federation.h"
+#include "daemon/core/tables/federation.h"
+
+namespace conclave::daemon {
+namespace {
+
+constexpr std::string_view link_token_prefix = "conclave-link-";
+constexpr std::size_t link_key_bytes = 32;
+constexpr std::int64_t default_wan_port = 8302;
+constexpr Nanos link_token_ttl = std::chrono::hours(24);
+/// The other servers enter their addresses when they see that there is a table.
+constexpr Nanos servers_enter_within = std::chrono::milliseconds(500);
+constexpr Nanos entry_wait_max = std::chrono::seconds(10);
+/// Several times the longest pause between two attempts to link.
+constexpr Nanos conflict_memory = std::chrono::seconds(30);
+
+Result<LinkToken> parse_link_token(std::string_view text) {
+  text = trim_spaces(text);
+  const auto json = text.starts_with(link_token_prefix)
+                        ? decode_base64(text.substr(link_token_prefix.size()))
+                        : std::nullopt;
+  auto token = api::decode_body<LinkToken>(json.value_or(""));
+  if (token && token->key.data.size() == link_key_bytes && !token->addresses.empty() &&
+      is_uuid(token->key_id)) {
+    return token;
+  }
+  return refuse(
+      "this is not a link token, or it is incomplete: `conclave cluster link-token` creates one");
+}
+
+/// Stores the key of `token` as that of the link to `peer`.
+void add_link_key(api::Federation& federation, const LinkToken& token, std::string sealed,
+                  const LinkHello& peer) {
+  std::erase_if(federation.keys, [&](const api::LinkKey& key) { return key.id == token.key_id; });
+  federation.keys.push_back({.id = token.key_id,
+                             .sealed = {std::move(sealed)},
+                             .datacenter = peer.datacenter,
+                             .shares_tokens = peer.shares_tokens});
+}
+
+}  // namespace
+
+Task<Result<void>> Federation::await_entry(std::string datacenter) {
+  const Nanos deadline = parts_.clock.boot_now() + entry_wait_max;
+  while (parts_.clock.boot_now() < deadline && !parts_.jobs.is_stopped()) {
+    const auto now = view();
+    const api::DatacenterStatus* other = now->find(datacenter);
+    if (other != nullptr && other->servers_up > 0) co_return Result<void>();
+    co_await sleep_for(parts_.main, std::chrono::milliseconds(20));
+  }
+  co_return fail(ErrorCode::unavailable,
+                 datacenter + " is linked, but has not named its servers yet");
+}
+
+Task<Result<void>> Federation::join(std::string address) {
+  CONCLAVE_CO_TRY_ASSIGN(const auto complete, join_address(address, default_wan_port));
+  const Result<void> done = co_await connect(complete, std::nullopt, true);
+  co_return !done && done.error().code == ErrorCode::exists ? Result<void>() : done;
+}
+
+Task<Result<api::NewJoinToken>> Federation::create_link_token(api::LinkTokenRequest request) {
+  const auto ttl = request.ttl.empty() ? link_token_ttl : parse_duration(request.ttl);
+  if (!ttl || *ttl <= Nanos{} || *ttl > 366 * link_token_ttl) {
+    co_return refuse("TTL must be a duration of up to a year, such as 1h");
+  }
+  LinkToken token{.datacenter = parts_.options.datacenter,
+                  .addresses = {},
+                  .key_id = random_uuid(),
+                  .key = {random_bytes(link_key_bytes)}};
+  CONCLAVE_CO_TRY_ASSIGN(const auto sealed, parts_.seal->close(token.key.data));
+  const Nanos expires_at = parts_.clock.wall_now() + *ttl;
+  const bool is_first = stored_row_.empty();
+  const auto done = co_await change([&](api::Federation& federation) {
+    federation.keys.push_back({.id = token.key_id,
+                               .sealed = {sealed},
+                               .datacenter = {},
+                               .expires_at = expires_at,
+                               .shares_tokens = !request.is_independent && parts_.has_acl()});
+    follow_members(federation);
+    return Result<void>();
+  });
+  if (!done) co_return std::unexpected(done.error());
+  if (is_first) co_await sleep_for(parts_.main, servers_enter_within);
+  // This server first: the others may not have applied the key yet.
+  std::vector<api::WanServer> servers{parts_.options.server};
+  for (const api::WanServer& server : find_datacenter(parts_.stored, token.datacenter)->servers) {
+    if (!server.has_left && server.id != servers.front().id) servers.push_back(server);
+  }
+  for (const api::WanServer& server : servers) {
+    if (server.wan_port != 0) {
+      token.addresses.push_back(join_host_port(server.address, server.wan_port));
+    }
+    token.addresses.push_back(join_host_port(server.address, server.port));
+  }
+  api::NewJoinToken made;
+  made.id = token.key_id;
+  made.token = std::string(link_token_prefix) + encode_base64(api::to_json(token));
+  made.expires = format_utc(std::chrono::floor<std::chrono::seconds>(expires_at));
+  co_return made;
+}
+
+Task<Result<HandshakeResult>> Federation::dial_any(LinkToken token, LinkHello hello) {
+  std::optional<Error> failure;
+  const std::optional key = RawLinkKey{token.key_id, token.key.data};
+  for (const std::string& address : token.addresses) {
+    auto handshake = co_await dial_link(&parts_, address, hello, key);
+    if (handshake) co_return handshake;
+    const bool is_refusal = handshake.error().code != ErrorCode::io;
+    if (!failure || (is_refusal && failure->code == ErrorCode::io)) failure = handshake.error();
+  }
+  co_return fail(ErrorCode::failed, "cannot link to " + token.datacenter + ": " + failure->message);
+}
+
+Task<Result<api::LinkPlan>> Federation::plan_link(LinkToken token, bool is_independent) {
+  LinkHello hello = self();
+  hello.is_trial = true;
+  CONCLAVE_CO_TRY_ASSIGN(auto handshake, co_await dial_any(token, hello));
+  LinkHello& peer = handshake.peer;
+  peer.is_trial = true;
+  const auto trial = links_.add(handshake, true);
+  api::Federation with_key = parts_.stored;
+  add_link_key(with_key, token, {}, peer);
+  Result<void> done = check_link(with_key, hello, peer, token.key_id, parts_.clock.wall_now());
+  // The primary was rebuilt under its name, and may lack tokens that this datacenter has copied.
+  const api::Datacenter* known = find_datacenter(parts_.stored, peer.datacenter);
+  const bool is_rebuilt =
+      peer.datacenter == hello.primary && known != nullptr && known->cluster_id != peer.cluster_id;
+  api::LinkPlan plan{.datacenter = peer.datacenter,
+                     .copies_tokens = peer.shares_tokens && !is_independent &&
+                                      (peer.primary != hello.primary || is_rebuilt),
+                     .clashes = {}};
+  if (done && plan.copies_tokens && peer.primary != peer.datacenter) {
+    done = refuse(fmt::format(
+        "{} copies its tokens from {}: link to that datacenter first, or use -independent",
+        peer.datacenter, peer.primary));
+  }
+  if (done && plan.copies_tokens) {
+    const auto body =
+        co_await links_.read_on(trial, api::make_request(api::Method::get, acl_export_path));
+    const auto source = body ? api::decode_record<AclExport>(*body) : std::unexpected(body.error());
+    if (source) {
+      AclCopyPlan copy = replicator_.plan(*source);
+      plan.clashes = std::move(copy.clashes);
+      for (const std::string& id : copy.revoked) {
+        plan.clashes.push_back(fmt::format(
+            "Token {} is a copy from a former primary. {} does not have it, so it is deleted.", id,
+            peer.datacenter));
+      }
+    } else {
+      done = std::unexpected(source.error());
+    }
+    if (parts_.is_secondary() && !is_rebuilt) {
+      plan.clashes.push_back(
+          fmt::format("{} replaces {} as the primary, and the copies of its objects are deleted.",
+                      peer.datacenter, hello.primary));
+    }
+  }
+  trial->calls->close("the plan is complete");
+  if (!done) {
+    co_return fail(done.error().code == ErrorCode::denied ? ErrorCode::failed : done.error().code,
+                   done.error().message);
+  }
+  co_return plan;
+}
+
+Task<Result<api::LinkPlan>> Federation::link(api::LinkRequest request, bool is_plan) {
+  CONCLAVE_CO_TRY_ASSIGN(const auto token, parse_link_token(request.token));
+  auto plan = co_await plan_link(token, request.is_independent);
+  if (!plan || is_plan) co_return plan;
+  CONCLAVE_CO_TRY_ASSIGN(const auto sealed, parts_.seal->close(token.key.data));
+  LinkHello hello = self();
+  hello.is_join = true;
+  hello.shares_tokens = !request.is_independent;
+  CONCLAVE_CO_TRY_ASSIGN(auto handshake, co_await dial_any(token, hello));
+  LinkHello& peer = handshake.peer;
+  peer.is_join = true;
+  peer.shares_tokens = peer.shares_tokens && hello.shares_tokens;
+  Result<void> done = co_await change([&](api::Federation& federation) -> Result<void> {
+    add_link_key(federation, token, sealed, peer);
+    CONCLAVE_TRY(check_link(federation, hello, peer, token.key_id, parts_.clock.wall_now()));
+    note_join(federation, hello, peer, token.key_id);
+    follow_members(federation);
+    if (plan->copies_tokens) federation.primary = peer.datacenter;
+    return {};
+  });
+  if (done) {
+    links_.add(handshake, false);
+    done = co_await await_entry(peer.datacenter);
+  } else {
+    handshake.stream->close();
+  }
+  if (!done) co_return std::unexpected(done.error());
+  co_return plan;
+}
+
+Task<Result<void>> Federation::unlink(std::string datacenter) {
+  co_return co_await change([&](api::Federation& federation) -> Result<void> {
+    if (find_datacenter(federation, datacenter) == nullptr) {
+      return fail(ErrorCode::not_found,
+                  parts_.options.datacenter + " is not linked to " + datacenter);
+    }
+    remove_datacenter(federation, self(), datacenter);
+    return {};
+  });
+}
+
+Task<Result<void>> Federation::set_primary(api::PrimaryRequest request, bool is_plan) {
+  if (!parts_.has_acl()) {
+    co_return refuse(parts_.options.datacenter + " has no access control, so it has no primary");
+  }
+  // The new primary takes the last changes of the old one. The others must be able to follow it.
+  const bool is_promoted = request.datacenter == parts_.options.datacenter;
+  const std::string source = is_promoted ? parts_.primary() : request.datacenter;
+  if (!is_promoted && !is_linked(parts_.stored, source)) {
+    co_return fail(source, api::no_path_error());
+  }
+  if (source != parts_.options.datacenter) {
+    auto objects = co_await replicator_.fetch(source);
+    Result<void> done = objects ? Result<void>() : std::unexpected(objects.error());
+    const bool accepts_older = !is_promoted && request.is_forced && source == parts_.primary();
+    if (done && (is_promoted || accepts_older) && !is_plan) {
+      done = co_await replicator_.copy(std::make_shared<const AclExport>(std::move(*objects)),
+                                       accepts_older);
+      // Held copies are what the new primary is meant to keep.
+      if (!done && done.error().code == ErrorCode::exists) done = {};
+    }
+    if (!done && !request.is_forced) {
+      co_return fail(done.error().code, done.error().message + "; -force goes on without them");
+    }
+  }
+  if (is_plan) co_return Result<void>();
+  log_info("wan", "the primary datacenter is now {}", request.datacenter);
+  const bool steps_down = !is_promoted && !parts_.is_secondary();
+  const Result<void> done = co_await change([&](api::Federation& federation) {
+    federation.primary = request.datacenter;
+    return Result<void>();
+  });
+  co_return done&& steps_down ? co_await replicator_.disown() : done;
+}
+
+Task<Result<bool>> Federation::resume() {
+  bool was_paused = false;
+  CONCLAVE_CO_TRY(co_await change([&](api::Federation& federation) {
+    was_paused = std::exchange(federation.is_paused, false);
+    if (was_paused) begin_succession(own_entry(federation, self()), parts_.clock.wall_now());
+    return Result<void>();
+  }));
+  if (was_paused) log_info("wan", "this cluster is the successor of the one it was recovered from");
+  co_return was_paused;
+}
+
+Task<api::FederationReport> Federation::report() {
+  api::FederationReport report;
+  report.datacenter = parts_.options.datacenter;
+  if (parts_.has_acl()) report.primary = parts_.primary();
+  report.datacenters = view()->others;
+  report.is_paused = parts_.stored.is_paused;
+  for (api::DatacenterStatus& other : report.datacenters) {
+    const auto conflict = conflicts_.find(other.name);
+    if (conflict != conflicts_.end() &&
+        parts_.clock.boot_now() - conflict->second.at < conflict_memory)
+      other.superseded_server = conflict->second.server;
+  }
+  for (const api::Mirror& mirror : read_mirrors(parts_.reader.open().rows())) {
+    api::Mirror shown = mirror;
+    if (!is_linked(parts_.stored, mirror.datacenter)) {
+      shown.problem =
+          mirror.datacenter + " is not linked: link it again, or run `conclave mirror remove`";
+    }
+    report.mirrors.push_back(status_of(shown, parts_.clock.wall_now()));
+  }
+  const AclReplication& replication = replicator_.status();
+  if (replication.is_failing) report.replication_problem = replication.last_error_message;
+  co_return report;
+}
+
+}  // namespace conclave::daemon

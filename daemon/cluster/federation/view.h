@@ -1,0 +1,33 @@
+#pragma once
+
+/// What one server knows about the datacenters at one moment. Immutable, so any loop may read it.
+
+#include <string>
+#include <vector>
+
+#include "api/model/federation_report.h"
+#include "api/model/member.h"
+#include "daemon/cluster/federation/links.h"
+
+namespace conclave::daemon {
+
+struct FederationView {
+  std::string cluster_id;
+  std::string source;  ///< This cluster, as in api::Mirror.
+  std::string primary;
+  /// The others that are not gone: nearest first, and those that are down last.
+  std::vector<api::DatacenterStatus> others;
+  /// The servers of all datacenters, with their WAN addresses. Those of this one count as alive
+  /// unless they have left. Empty if this datacenter has never been linked.
+  std::vector<api::Member> servers;
+  std::vector<Distance> distances;  ///< Between 0, this datacenter, and n, others[n - 1].
+
+  /// nullptr if there is no such other datacenter.
+  const api::DatacenterStatus* find(std::string_view name) const;
+};
+
+/// The datacenters that this server has links to.
+std::vector<Reach> reaches_of(const Links& links);
+FederationView view_of(const FederationParts& parts, Links& links);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,290 @@
+// Coming and going: what the leader does for joins, leaves and operators.
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/core/host_port.h"
+#include "base/core/text.h"
+#include "base/run/log.h"
+#include "base/run/sleep.h"
+#include "daemon/cluster/members/dead_servers.h"
+#include "daemon/cluster/members/leader_duties.h"
+#include "daemon/cluster/members/quorum_guard.h"
+#include "daemon/core/replica/call_leader.h"
+#include "daemon/core/tables/check_definitions.h"
+#include "daemon/core/tables/members.h"
+#include "daemon/core/tables/meta.h"
+#include "raft/core/configuration.h"
+
+namespace conclave::daemon {
+namespace {
+
+using Kind = raft::MembershipChange::Kind;
+using Status = api::MemberStatus;
+
+constexpr Nanos transfer_max = std::chrono::seconds(30);
+constexpr Nanos look_for_change_again = std::chrono::milliseconds(20);
+/// Whoever is there answers at once; others wait for their turn meanwhile.
+constexpr Nanos who_timeout = std::chrono::seconds(1);
+
+raft::Server server_of(const NodeInfo& card) {
+  return {{card.node.id}, id_from(card.incarnation), card.rpc_address, raft::Suffrage::learner};
+}
+
+Task<Result<void>> check_release(MembershipParts* parts, NodeInfo card) {
+  const std::uint64_t level = read_meta(parts->reader.open().rows()).feature_level;
+  if (level < log_identity_level) co_return Result<void>();
+  const auto reply = co_await api::ask(parts->rpc, card.rpc_address, ask_supported_level_rpc, {});
+  const bool is_older =
+      reply ? parse_u64(*reply) < level : reply.error().code == ErrorCode::not_found;
+  if (!is_older) co_return Result<void>();
+  std::string reason = fmt::format(
+      "the cluster is at feature level {}, so {} must be upgraded first", level, card.node.node);
+  parts->refused.note(card.node.node, reason, parts->clock.boot_now());
+  co_return fail(ErrorCode::denied, std::move(reason));
+}
+
+}  // namespace
+
+Task<Result<void>> LeaderDuties::admit(JoinRequest request) {
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
+  // Agents change nothing that servers wait for, and there are many of them.
+  if (!request.card.server) {
+    leases_.renew(request.card.node.id, parts_.lease_time());
+    co_return co_await admit_in_turn(std::move(request));
+  }
+  auto turn = co_await turns_.take();
+  if (!turn) co_return std::unexpected(turn.error());
+  co_return co_await admit_in_turn(std::move(request));
+}
+
+Task<Result<void>> LeaderDuties::admit_in_turn(JoinRequest request) {
+  const NodeInfo& card = request.card;
+  if (auto same = check_same_cluster(parts_.card(), card); !same) co_return same;
+  // The agent's sync would remove every service of that node.
+  if (is_named_agentless(card.node.node) && has_agentless_node(parts_.reader.open().rows())) {
+    co_return fail(ErrorCode::exists, Reason::node_name_taken,
+                   "Node name agentless is reserved for services without an agent: node " +
+                       card.node.id + " must use a different name");
+  }
+  ClusterFacts facts = cluster_facts(card);
+  if (card.node.id != parts_.card().node.id && is_contested(card, facts)) {
+    facts = co_await look_around(card, std::move(facts));
+  }
+  const auto decision = judge_join(request, facts);
+  if (!decision) {
+    if (decision.error().code == ErrorCode::denied) {
+      parts_.refused.note(card.node.node, "an operator has removed it", parts_.clock.boot_now());
+    }
+    if (said_.is_new(decision.error().message, parts_.clock.boot_now())) {
+      log_warn("server", "join refused: {}", decision.error().message);
+      parts_.main.spawn("namesake", tell_namesake(card));
+    }
+    co_return std::unexpected(decision.error());
+  }
+  if (decision->add) CONCLAVE_CO_TRY(co_await check_release(&parts_, card));
+  if (!decision->remove.empty()) {
+    Changes removals;
+    for (const std::string& id : decision->remove) {
+      log_info("server", "removing server {} ({}), which {} ({}) replaces",
+               parts_.names.name_of(id), id, card.node.node, card.node.id);
+      removals.push_back({Kind::remove, {.id = {id}}});
+    }
+    if (auto removed = co_await change(std::move(removals)); !removed) co_return removed;
+  }
+  if (decision->add || decision->readdress) {
+    const Kind kind = decision->add ? Kind::add_learner : Kind::readdress;
+    log_info("server", "{} server: name={} id={} address={}", decision->add ? "adding" : "moving",
+             card.node.node, card.node.id, card.rpc_address);
+    if (auto changed = co_await change({{kind, server_of(card)}}); !changed) co_return changed;
+  }
+  for (const std::string& name : decision->forget) {
+    MemberUpdate forget{.member = {.name = name}, .remove = true};
+    if (auto written = co_await write(std::move(forget)); !written) co_return written;
+    if (auto written = co_await deregister(name, card.node.id); !written) co_return written;
+  }
+  const auto before = find_member(parts_.reader.open().rows(), card.node.node);
+  if (before && decision->replaces) {
+    Register gone{.node = {.id = before->id, .node = before->name, .address = before->address},
+                  .skip_node_update = true,
+                  .checks = {serf_health(before->name, false)}};
+    if (auto written = co_await write(std::move(gone)); !written) co_return written;
+  }
+  const bool was_alive =
+      before && before->id == card.node.id && static_cast<Status>(before->status) == Status::alive;
+  auto written = co_await write(MemberUpdate{.member = member_of(card, Status::alive)});
+  if (!written) co_return written;
+  if (!was_alive) {
+    log_info("server", "member joined, marking health alive: member={}", card.node.node);
+  }
+  // What the catalog has against a node keeps nobody out of the cluster.
+  if (auto registered = co_await write(registration_of(card)); !registered) {
+    log_warn("server", "cannot register node {}: {}", card.node.node, registered.error().message);
+  }
+  co_return Result<void>();
+}
+
+Task<ClusterFacts> LeaderDuties::look_around(NodeInfo card, ClusterFacts facts) {
+  const auto itself = co_await who_answers_at(card.rpc_address);
+  facts.is_where_it_says = itself && itself->node.id == card.node.id;
+  const std::string former = former_address(card, facts);
+  if (former.empty()) co_return facts;
+  const auto other = co_await who_answers_at(former);
+  // It may be reached at its old address too.
+  const bool is_twin =
+      other && other->node.id == card.node.id && other->rpc_address != card.rpc_address;
+  if (is_twin) facts.twin = former;
+  co_return facts;
+}
+
+Task<std::optional<NodeInfo>> LeaderDuties::who_answers_at(std::string address) {
+  // An agent replaces its list of servers with the one that a server sends.
+  Introduction own{.card = parts_.card()};
+  for (const raft::Server& server : parts_.raft.configuration().servers) {
+    if (own.servers.size() < Introduction::servers_max) own.servers.push_back(server.address);
+  }
+  const auto said =
+      co_await api::ask(parts_.rpc, std::move(address), introduce_rpc, own, who_timeout);
+  if (!said) co_return std::nullopt;
+  co_return said->card;
+}
+
+Task<Result<void>> LeaderDuties::let_go(LeaveRequest request) {
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
+  const auto member = find_member(parts_.reader.open().rows(), request.name);
+  if (member && !is_server(*member)) co_return co_await let_go_in_turn(std::move(request));
+  auto turn = co_await turns_.take();
+  if (!turn) co_return std::unexpected(turn.error());
+  co_return co_await let_go_in_turn(std::move(request));
+}
+
+Task<Result<void>> LeaderDuties::let_go_in_turn(LeaveRequest request) {
+  const auto found = find_member(parts_.reader.open().rows(), request.name);
+  if (!found || (!request.id.empty() && found->id != request.id)) {
+    co_return fail(ErrorCode::not_found,
+                   fmt::format("agent: No node found with name '{}'", request.name));
+  }
+  const api::Member& member = *found;
+  const auto status = static_cast<Status>(member.status);
+  if (!request.forced) co_return co_await remove_member(member);
+  const bool is_self = member.id == parts_.card().node.id;
+  if (is_self && request.shuts_out) {
+    co_return fail(ErrorCode::failed,
+                   request.name +
+                       " is the leader, and would issue itself a new certificate: run "
+                       "`conclave operator raft transfer-leader` first");
+  }
+  if (is_self) co_return Result<void>();
+  // A node that is shut out must keep neither its vote nor its services.
+  if (!request.shuts_out && (status == Status::alive || status == Status::leaving)) {
+    // As in Serf: a node that lives refutes it, which the next round does for it. One that has died
+    // a moment ago must not be brought back by what it said before.
+    if (co_await answers(member)) co_return co_await mark(member, Status::leaving);
+  }
+  // A server that has left keeps its vote for as long as the others need it.
+  const bool is_peer = raft::find_server(parts_.raft.configuration(), {member.id}) != nullptr;
+  if (status != Status::left || is_peer || is_removed_as_dead(member)) {
+    if (auto removed = co_await remove_member(member); !removed) co_return removed;
+  }
+  if (!request.prune) co_return Result<void>();
+  co_return co_await write(MemberUpdate{.member = member, .remove = true});
+}
+
+/// Who has the name that a newcomer wants hears of it, for its own log.
+Task<void> LeaderDuties::tell_namesake(NodeInfo newcomer) {
+  const auto member = find_member(parts_.reader.open().rows(), newcomer.node.node);
+  // This server has said so.
+  const bool is_self = member && member->id == parts_.card().node.id;
+  if (!member || is_self || member->id == newcomer.node.id) co_return;
+  std::string address = rpc_address_of(*member);
+  if (address.empty()) co_return;
+  newcomer.server = false;  // Not one to be asked for anything.
+  const Introduction news{.card = std::move(newcomer)};
+  co_await api::ask(parts_.rpc, std::move(address), introduce_rpc, news, who_timeout);
+}
+
+/// "" when it listens on no port.
+std::string LeaderDuties::rpc_address_of(const api::Member& member) const {
+  const raft::Configuration configuration = parts_.raft.configuration();
+  const raft::Server* server = raft::find_server(configuration, {member.id});
+  if (server != nullptr) return server->address;
+  return member.port > 0 ? join_address(member.address, member.port).value_or("") : "";
+}
+
+Task<bool> LeaderDuties::answers(api::Member member) {
+  std::string address = rpc_address_of(member);
+  // An agent that listens on no port is as alive as its lease.
+  if (address.empty()) co_return !leases_.is_late(member.id, parts_.lease_time());
+  const auto itself = co_await who_answers_at(std::move(address));
+  co_return itself && itself->node.id == member.id;
+}
+
+/// Out of the configuration, then out of the catalog; the table keeps that it left. A leader that
+/// dies in between has left `leaving` behind, and the next one goes on.
+Task<Result<void>> LeaderDuties::remove_member(api::Member member) {
+  const auto leaves = co_await check_departure(member.id);
+  if (!leaves) co_return std::unexpected(leaves.error());
+  member.tags.erase(removed_as_dead_tag);
+  departing_.insert(member.id);
+  Result<void> done;
+  if (*leaves && static_cast<Status>(member.status) == Status::alive) {
+    done = co_await mark(member, Status::leaving);
+  }
+  if (done && *leaves) done = co_await change({{Kind::remove, {.id = {member.id}}}});
+  if (done) done = co_await mark(member, Status::left);
+  departing_.erase(member.id);
+  co_return done;
+}
+
+Task<Result<bool>> LeaderDuties::check_departure(std::string id) {
+  const raft::Configuration configuration = parts_.raft.configuration();
+  const raft::Server* server = raft::find_server(configuration, {id});
+  if (server == nullptr) co_return false;
+  if (server->suffrage == raft::Suffrage::learner) co_return true;
+  Changes removal{{Kind::remove, *server}};
+  if (remaining_voters(configuration, removal).empty()) co_return false;
+  CONCLAVE_CO_TRY(co_await check_living_majority(&parts_, std::move(removal)));
+  co_return true;
+}
+
+Task<Result<void>> LeaderDuties::remove_peer(std::string id, std::string address) {
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
+  auto turn = co_await turns_.take();
+  if (!turn) co_return std::unexpected(turn.error());
+  for (const raft::Server& server : parts_.raft.configuration().servers) {
+    const bool wanted = id.empty() ? server.address == address : server.id.value == id;
+    if (!wanted) continue;
+    CONCLAVE_CO_TRY(co_await check_departure(server.id.value));
+    log_warn("server", "removing server at an operator's request: name={} id={} address={}",
+             parts_.names.name_of(server.id.value), server.id.value, server.address);
+    for (api::Member& member : read_members(members().names_of(server.id.value))) {
+      if (member.tags.erase(removed_as_dead_tag) == 0) continue;
+      CONCLAVE_CO_TRY(co_await write(MemberUpdate{.member = std::move(member)}));
+    }
+    co_return co_await change({{Kind::remove, server}});
+  }
+  const bool by_id = !id.empty();
+  co_return fail(ErrorCode::failed, fmt::format("{} \"{}\" was not found in the Raft configuration",
+                                                by_id ? "id" : "address", by_id ? id : address));
+}
+
+Task<Result<void>> LeaderDuties::transfer_leadership(std::string id) {
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
+  if (auto begun = parts_.raft.transfer_leadership({id}); !begun) {
+    co_return fail(ErrorCode::failed, begun.error().message);
+  }
+  const Nanos deadline = parts_.clock.boot_now() + transfer_max;
+  while (parts_.raft.is_leader()) {
+    if (!parts_.raft.is_transferring() || parts_.clock.boot_now() > deadline) {
+      co_return fail(
+          ErrorCode::failed,
+          "no other server took over leadership in time; this server is still the leader");
+    }
+    co_await sleep_for(parts_.main, look_for_change_again);
+  }
+  co_return Result<void>();
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,309 @@
+#include "daemon/cluster/members/agent_membership.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "api/rpc/lasting_calls.h"
+#include "base/core/epoch.h"
+#include "base/core/host_port.h"
+#include "base/net/join_batch.h"
+#include "base/run/log.h"
+#include "base/run/run_together.h"
+#include "base/run/sleep.h"
+#include "daemon/cluster/members/join_rules.h"
+
+namespace conclave::daemon {
+namespace {
+
+constexpr Nanos look_period = std::chrono::milliseconds(250);
+/// The first address of a batch is greeted this much earlier than the others. So an agent whose
+/// list spans two clusters joins that of the first address.
+constexpr Nanos head_start = std::chrono::milliseconds(250);
+
+/// The server relays these calls, so their replies name no other leader.
+Task<Result<void>> outcome_of(Task<Result<LeaderReply>> call) {
+  CONCLAVE_CO_TRY(co_await std::move(call));
+  co_return Result<void>();
+}
+
+}  // namespace
+
+AgentMembership::AgentMembership(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers& handlers,
+                                 AgentMembershipOptions options, AgentMembershipCallbacks callbacks)
+    : jobs_(jobs),
+      clock_(jobs.clock()),
+      rpc_(rpc),
+      options_(std::move(options)),
+      callbacks_(std::move(callbacks)) {
+  api::serve(handlers, introduce_rpc,
+             [this](const api::RpcPeer&, const Introduction& said) { return on_introduce(said); });
+}
+
+void AgentMembership::remember(std::uint64_t epoch, std::vector<std::string> servers) {
+  epoch_ = epoch;
+  own_servers_ = std::move(servers);
+}
+
+Result<void> AgentMembership::start() {
+  takeover_.join(clock_.boot_now());
+  CONCLAVE_TRY_ASSIGN(start_join_.addresses, parsed(options_.start_join));
+  CONCLAVE_TRY_ASSIGN(retry_join_.addresses, parsed(options_.retry_join));
+  if (!start_join_.addresses.empty())
+    jobs_.add({.name = "join", .run = [this](JobRun) { return run_list(&start_join_, true); }});
+  if (!retry_join_.addresses.empty() || options_.look_up)
+    jobs_.add({.name = "retry_join", .period = look_period, .run = [this](JobRun) {
+                 return run_list(&retry_join_, false);
+               }});
+  return {};
+}
+
+Result<std::vector<std::string>> AgentMembership::parsed(
+    const std::vector<std::string>& written) const {
+  std::vector<std::string> addresses;
+  for (const std::string& text : written) {
+    CONCLAVE_TRY_ASSIGN(std::string address, join_address(text, options_.card.serf_port));
+    addresses.push_back(std::move(address));
+  }
+  return addresses;
+}
+
+void AgentMembership::met(const api::RpcIdentity& other) {
+  if (!other.is_server || other.cluster_id == UuidBytes{}) return;
+  const std::uint64_t epoch = other.recovery_epoch;
+  if (epoch != epoch_.value_or(epoch)) knows_other_history_ = true;
+  if (!is_earlier(epoch) && may_follow(epoch)) return follow(other.cluster_id, epoch);
+  jobs_.loop().spawn("greeting", check_own_server());
+}
+
+bool AgentMembership::is_earlier(std::uint64_t epoch) const {
+  return recoveries_in(epoch) < recoveries_in(epoch_.value_or(0));
+}
+
+bool AgentMembership::is_adrift() const {
+  return takeover_.is_adrift(callbacks_.contact(), clock_.boot_now());
+}
+
+bool AgentMembership::may_follow(std::uint64_t epoch) {
+  if (epoch == epoch_.value_or(epoch)) return true;
+  if (is_earlier(epoch)) return is_adrift();
+  const Nanos now = clock_.boot_now();
+  if (takeover_.is_permitted(epoch, callbacks_.contact(), now)) return true;
+  if (callbacks_.contact().has_tried && said_.is_new("takeover", now))
+    log_warn("agent", "a successor of this cluster runs, but this agent stays with its leader");
+  return false;
+}
+
+void AgentMembership::follow(const UuidBytes& cluster_id, std::uint64_t epoch) {
+  if (std::exchange(epoch_, epoch) != epoch) {
+    former_servers_ = std::exchange(own_servers_, {});
+    takeover_.join(clock_.boot_now());
+  }
+  options_.card.cluster_id = id_bytes(cluster_id);
+  options_.card.recovery_epoch = epoch;
+  callbacks_.follows(cluster_id, static_cast<std::uint32_t>(epoch));
+}
+
+/// The agent returns to an earlier history only if that has a leader.
+Result<void> AgentMembership::choose_history(const Introduction& said, bool is_in_use) {
+  const std::uint64_t epoch = said.card.recovery_epoch;
+  if (!said.card.server || !said.card.is_initialised() || epoch == epoch_.value_or(epoch))
+    return {};
+  // note() refuses another cluster.
+  if (options_.card.is_initialised() && options_.card.cluster_id != said.card.cluster_id) return {};
+  const bool is_remnant = is_earlier(epoch) && said.leader_address.empty();
+  if (!is_in_use && (is_remnant || !may_follow(epoch)))
+    return fail(ErrorCode::conflict, said.card.node.node + " is in another history of the cluster");
+  follow(id_from(said.card.cluster_id), epoch);
+  return {};
+}
+
+/// Finds out whether the agent's history has given way.
+Task<void> AgentMembership::check_lost_server(std::string address) {
+  if (!callbacks_.look_at || jobs_.is_stopped() || callbacks_.contact().works) co_return;
+  if (!is_adrift() && std::ranges::count(own_servers_, address) > 0) {
+    const std::vector<Sighting> sightings = co_await callbacks_.look_at(address);
+    if (jobs_.is_stopped()) co_return;
+    for (const Sighting& one : sightings) {
+      if (one.history.stage == ClusterHistory::Stage::abandoned && one.history.epoch == epoch_)
+        takeover_.release(clock_.boot_now());
+    }
+  }
+  if (!former_servers_.empty() && is_adrift())
+    callbacks_.learnt(std::exchange(former_servers_, {}), false);
+}
+
+/// The server in use may itself have been recovered between two renewals.
+Task<void> AgentMembership::check_own_server() {
+  co_await yield_turn(jobs_.loop());
+  const std::string server = callbacks_.server();
+  if (!server.empty()) std::ignore = co_await greet(server);
+}
+
+Task<Result<Introduction>> AgentMembership::greet_after(Nanos delay, std::string address) {
+  if (delay > Nanos{}) co_await sleep_for(jobs_.loop(), delay);
+  const bool had_tried = callbacks_.contact().has_tried;
+  auto said = co_await greet(address);
+  if (said || had_tried || !knows_other_history_) co_return said;
+  // A successor has its turn after the stored servers.
+  while (!callbacks_.contact().has_tried && !jobs_.is_stopped())
+    co_await sleep_for(jobs_.loop(), look_period);
+  co_return co_await greet(std::move(address));
+}
+
+Task<AgentMembership::Round> AgentMembership::greet_until_server(
+    std::vector<std::string> addresses) {
+  Round round;
+  for (bool has_server = false; !has_server && !addresses.empty() && !jobs_.is_stopped();) {
+    const std::vector<std::string> batch = take_join_batch(addresses);
+    log_info("agent", "(LAN) joining: lan_addresses=[{}]", fmt::join(batch, ", "));
+    std::vector<Task<Result<Introduction>>> greetings;
+    greetings.reserve(batch.size());
+    for (const std::string& address : batch) {
+      greetings.push_back(greet_after(greetings.empty() ? Nanos{} : head_start, address));
+    }
+    const auto answers = co_await run_together(&jobs_.loop(), "greeting", std::move(greetings));
+    std::vector<std::string> failures;
+    for (const Result<Introduction>& said : answers) {
+      if (!said) failures.push_back(said.error().message);
+      has_server = has_server || (said && said->card.server);
+    }
+    // The servers that another agent names may be gone, so only a connection to one counts.
+    has_server = has_server || callbacks_.connected();
+    round.reached += answers.size() - failures.size();
+    if (!failures.empty()) round.failures = std::move(failures);
+  }
+  co_return round;
+}
+
+/// A list is asked at the start and whenever no server is reached.
+Task<JobResult> AgentMembership::run_list(JoinList* list, bool once) {
+  if (!once && callbacks_.connected()) co_return JobResult();
+  log_info("agent", "{}", once ? "Joining cluster..." : "Joining cluster...: cluster=LAN");
+  FoundServers found;
+  if (!once && options_.look_up) found = co_await options_.look_up();
+  if (jobs_.is_stopped()) co_return JobResult();
+  auto& [addresses, failures] = found;
+  addresses.insert(addresses.begin(), list->addresses.begin(), list->addresses.end());
+  const Round round = co_await greet_until_server(std::move(addresses));
+  if (jobs_.is_stopped()) co_return JobResult();
+  failures.insert(failures.end(), round.failures.begin(), round.failures.end());
+  const Nanos pause = once ? when_woken : std::max(options_.retry_interval, look_period);
+  if (round.reached > 0) {
+    list->done = true;
+    list->failures = 0;
+    log_info("agent",
+             "Join cluster completed. Synced with initial agents: cluster=LAN num_agents={}",
+             round.reached);
+    co_return pause;
+  }
+  const std::string why = fmt::format("{}", fmt::join(failures, "; "));
+  if (once) {
+    log_error("agent", "Error joining the cluster: {}", why);
+    callbacks_.give_up("Error joining the cluster: " + why);
+    co_return when_woken;
+  }
+  ++list->failures;
+  if (!list->done && options_.retry_max > 0 && list->failures > options_.retry_max) {
+    log_error("agent", "max join retry exhausted, exiting: {}", why);
+    callbacks_.give_up("max join retry exhausted, exiting: " + why);
+    co_return when_woken;
+  }
+  log_warn("agent", "Join cluster failed, will retry: cluster=LAN retry_interval={} error={}",
+           format_duration(options_.retry_interval), why);
+  co_return JobResult(fail(ErrorCode::io, why), pause);
+}
+
+Introduction AgentMembership::own_introduction() const {
+  return {.card = options_.card, .leader_address = {}, .servers = servers_};
+}
+
+Result<void> AgentMembership::note(const Introduction& said) {
+  if (said.card.node.id == options_.card.node.id) return {};
+  if (const auto twin = name_conflict(options_.card, said.card)) {
+    if (said_.is_new(*twin, clock_.boot_now())) log_warn("agent", "{}", *twin);
+  }
+  CONCLAVE_TRY(check_same_cluster(options_.card, said.card));
+  std::vector<std::string> servers = said.servers;
+  if (said.card.server) servers.push_back(said.card.rpc_address);
+  std::ranges::sort(servers);
+  servers.erase(std::ranges::unique(servers).begin(), servers.end());
+  if (servers.size() > Introduction::servers_max) servers.resize(Introduction::servers_max);
+  if (servers.empty()) return {};
+  servers_ = servers;
+  if (said.card.server) own_servers_ = servers;
+  callbacks_.learnt(servers_, said.card.server);
+  return {};
+}
+
+Task<Result<Introduction>> AgentMembership::greet(std::string address) {
+  Introduction own = own_introduction();
+  // The connection to a server that was turned down stays open, so no further hello leads to met().
+  // That server answers only an agent that names no other history.
+  if (knows_other_history_ || is_adrift()) own.card.cluster_id = {};
+  auto said = co_await api::ask(rpc_, address, introduce_rpc, own);
+  if (!said) {
+    if (knows_other_history_ || epoch_.value_or(0) > 0)
+      jobs_.loop().spawn("greeting", check_lost_server(address));
+    co_return fail(address, said.error());
+  }
+  CONCLAVE_CO_TRY(choose_history(*said, address == callbacks_.server()));
+  if (auto noted = note(*said); !noted) co_return fail(address, noted.error());
+  co_return std::move(*said);
+}
+
+/// Others join by this node, and a server may make itself known to it.
+Result<Introduction> AgentMembership::on_introduce(const Introduction& said) {
+  CONCLAVE_TRY(choose_history(said, false));
+  // The answer names the servers that were known before, so servers meet through an agent.
+  Introduction own = own_introduction();
+  CONCLAVE_TRY(note(said));
+  // A server that was told to join an agent has done so when the agent talks to its cluster.
+  own.lists_you_alive = said.card.server && callbacks_.connected();
+  return own;
+}
+
+Task<Result<LeaseReply>> AgentMembership::renew(std::string address) {
+  const LeaseRenewal renewal{.id = options_.card.node.id, .name = options_.card.node.node};
+  return api::ask(rpc_, std::move(address), renew_node_rpc, renewal);
+}
+
+Task<Result<void>> AgentMembership::present(std::string address) {
+  const JoinRequest request{.card = options_.card, .wants_in = true, .relay = true};
+  return outcome_of(api::ask(rpc_, std::move(address), join_rpc, request));
+}
+
+Task<Result<std::vector<api::Member>>> AgentMembership::list(std::string address) {
+  auto list = co_await api::ask(rpc_, std::move(address), list_members_rpc, {});
+  if (!list) co_return std::unexpected(list.error());
+  co_return std::move(list->members);
+}
+
+Task<Result<void>> AgentMembership::leave(std::string address) {
+  const LeaveRequest request{
+      .name = options_.card.node.node, .id = options_.card.node.id, .relay = true};
+  return outcome_of(api::ask(rpc_, std::move(address), leave_rpc, request));
+}
+
+Task<Result<void>> AgentMembership::force_leave(std::string address, std::string name, bool prune,
+                                                std::string token) {
+  const LeaveRequest request{.name = std::move(name),
+                             .id = {},
+                             .forced = true,
+                             .prune = prune,
+                             .relay = true,
+                             .token = std::move(token)};
+  return outcome_of(api::ask(rpc_, std::move(address), leave_rpc, request));
+}
+
+Task<Result<void>> AgentMembership::join(std::string address) {
+  auto target = join_address(address, options_.card.serf_port);
+  if (!target) co_return std::unexpected(target.error());
+  const auto said = co_await greet(*target);
+  if (!said) co_return std::unexpected(said.error());
+  co_return Result<void>();
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,195 @@
+#pragma once
+
+/// Makes a node a member of a cluster. The node introduces itself to the addresses of its join
+/// lists, founds a cluster if there is none, and announces itself to the leader. Main thread.
+/// tick() and incoming calls drive all steps. Any step may fail, and the next round then begins
+/// anew.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/core/result.h"
+#include "daemon/cluster/members/bootstrap.h"
+#include "daemon/cluster/members/history/guard.h"
+#include "daemon/cluster/members/membership_parts.h"
+
+namespace conclave::daemon {
+
+/// The report that a server logs while it has no leader.
+struct Search {
+  std::string self;                   ///< Name of this server.
+  bool has_cluster = false;           ///< If false, the server waits to found or to join a cluster.
+  std::size_t wanted = 0;             ///< Servers of the cluster, or bootstrap_expect.
+  std::vector<std::string> found;     ///< Names of the others that answered lately.
+  std::vector<std::string> missing;   ///< Servers that did not answer: "name (address)".
+  std::vector<std::string> failures;  ///< "address: why", of the last round.
+};
+
+/// Returns, for example, "1 of 3 servers found (n1); missing: …; tried: …".
+std::string describe(const Search& search);
+
+class ClusterJoin {
+ public:
+  explicit ClusterJoin(MembershipParts& parts);
+
+  /// Call it before the first tick. It reads the join lists. Without a log, it reads or writes the
+  /// promise, and with `bootstrap` it founds a cluster of one. An error ends the process's start.
+  Result<void> start();
+  /// Call it several times a second.
+  void tick();
+  /// Stops the rounds, because this node is leaving. Call resume() if the leave fails.
+  void pause() { paused_ = true; }
+  void resume() { paused_ = false; }
+
+  /// Joins the node at that address, whose port is optional. It returns when that node lists this
+  /// one as alive, or at once if neither has a cluster.
+  Task<Result<void>> join(std::string address);
+
+  /// The addresses of the join lists, with those that lookups found.
+  std::set<std::string> join_addresses() const;
+  /// Whether that server answers this one. nullopt unless this server has been without a leader
+  /// for so long that it must have heard from every server that it can reach.
+  std::optional<bool> reaches_without_leader(const std::string& id) const;
+
+  HistoryGuard& history() { return history_; }
+
+  // Other nodes call these.
+  Task<Result<std::string>> on_introduce(std::string body, bool may_serve);
+  Task<Result<std::string>> on_bootstrap(std::string body);
+
+ private:
+  /// How far this server is on its way to running Raft. No phase is entered twice.
+  enum class Phase : std::uint8_t {
+    /// start() has not read the data directory yet. Next: any phase but refused.
+    starting,
+    /// The server looks for a cluster, or founds one. Next: taking_part, once it has a log.
+    without_log,
+    /// The server has a log, but its cluster may be alive elsewhere (HistoryGuard).
+    /// Next: looking_for_twin or taking_part.
+    held_back,
+    /// The server's address differs from the one in its log, so it may run on a copy of another
+    /// server's data directory. Next: taking_part, or refused if the original answers.
+    looking_for_twin,
+    refused,      ///< The server is a copy, and its process exits.
+    taking_part,  ///< Raft runs. A node that is no server enters this phase at once.
+  };
+  /// The step at which settle() is. It runs once at a time.
+  enum class Settling : std::uint8_t {
+    idle,             ///< Next: finding_cluster without a log, otherwise announcing.
+    finding_cluster,  ///< Next: announcing if the server has got a log, otherwise idle.
+    announcing,       ///< The node asks the leader to admit it. Next: idle.
+  };
+  /// A server that introduced itself.
+  struct Known {
+    Introduction said;
+    Nanos at{};
+  };
+  struct JoinList {
+    enum class State : std::uint8_t {
+      waiting,     ///< Next: trying, at `next_at`.
+      trying,      ///< Next: done if a node answers or no attempt is left, otherwise waiting.
+      done,        ///< Next: refreshing, while the node is not admitted or has no leader.
+      refreshing,  ///< The addresses are looked up and tried again. Next: done.
+    };
+
+    std::vector<std::string> addresses;
+    std::vector<std::string> found;  ///< By the last lookup that found any.
+    State state = State::done;
+    std::int64_t failures = 0;
+    Nanos next_at{};
+  };
+  struct Round {
+    std::size_t reached = 0;  ///< The number of other nodes that answered.
+    std::size_t own = 0;      ///< The number of addresses that are this node's own.
+    std::string twin;         ///< The refusal from another process that runs as this server.
+    std::vector<std::string> failures;
+  };
+
+  // cluster_join.cc
+  void enter(Phase next);
+  void enter(Settling next);
+  bool is_admitted() const;
+  bool knows_leader() const;
+  Task<void> seek();
+  Task<void> settle();
+  Task<Round> try_list(JoinList* list, bool once);
+  Task<void> run_list(JoinList* list, bool once);
+  Task<void> look_up_again();
+  Task<Result<void>> announce();
+  Task<Result<void>> ask_at(std::string address);
+  Task<Result<void>> await_listing(std::string address);
+  void say(const std::string& about, const std::string& sentence);
+  void tell_search(const Round& round);
+
+  Introduction own_introduction() const;
+  Task<Result<Introduction>> introduce(std::string address);
+  /// Introduces this node to all addresses at once.
+  Task<Round> introduce_all(std::vector<std::string> addresses);
+  Result<void> note(const Introduction& said);
+  bool lists_alive(const NodeInfo& card);
+  /// The servers that this one has heard of, and the next batch of the join lists.
+  std::vector<std::string> addresses_to_try();
+  void forget_silent();
+
+  Result<void> check_copy() const;
+  void begin_with_log();
+  bool has_moved() const;
+  std::string recorded_address() const;
+  /// The server has a log, and has yet to find out whether it may use it.
+  bool may_have_twin() const {
+    return phase_ != Phase::taking_part && parts_.card().is_initialised();
+  }
+  void keep_looking_for_twin();
+  Task<void> look_for_twin();
+  void refuse_for_good(const std::string& why);
+  void take_part();
+  void notify_links(const NodeInfo& card) const;
+
+  // founding.cc
+  Task<void> find_cluster();
+  Task<void> bootstrap_if_due();
+  std::vector<NodeInfo> heard_servers() const;
+  Task<void> found(BootstrapProposal proposal);
+  std::optional<BootstrapProposal> due_proposal(std::span<const NodeInfo> heard);
+  Result<void> check_join_list_answers() const;
+  Result<void> check_may_fill_place() const;
+  bool is_due_to_bootstrap_alone(std::span<const NodeInfo> heard) const;
+  Result<void> bootstrap_alone();
+  Result<void> promise(const BootstrapProposal& proposal);
+  Result<void> become_member(NewLog log);
+  NewLog log_of(const BootstrapProposal& proposal) const;
+
+  MembershipParts& parts_;
+  HistoryGuard history_{parts_, [this] { return join_addresses(); }};
+  BootstrapPromise promise_;
+  JoinList start_join_;
+  JoinList retry_join_;
+  std::map<std::string, Known> known_;       ///< Servers, by id; known_max.
+  std::set<std::string> told_;               ///< Addresses that others named; known_max.
+  std::map<std::string, Nanos> answered_;    ///< When each join address last answered.
+  std::map<std::string, std::string> said_;  ///< The last logged sentence, by subject.
+  std::string last_tried_;  ///< The join address after which the next batch begins.
+  Phase phase_ = Phase::starting;
+  Settling settling_ = Settling::idle;
+  // These four are independent of the phase and of each other.
+  bool paused_ = false;      ///< The node is leaving its cluster.
+  bool dormant_ = false;     ///< The node left before this start, and was not asked to return.
+  bool seeking_ = false;     ///< A round of introductions is under way.
+  bool has_sought_ = false;  ///< The node has introduced itself to the join lists.
+  Nanos next_seek_{};
+  Nanos search_end_{};  ///< The earliest end of Phase::looking_for_twin.
+  Nanos next_announcement_{};
+  Nanos next_report_{};
+  Nanos leader_seen_{};
+  Nanos last_found_{};        ///< When a server was last added to known_, or this one started.
+  std::string announced_to_;  ///< The leader and term of the last announcement.
+
+  static constexpr std::size_t known_max = 64;
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,48 @@
+#pragma once
+
+/// Raises the cluster's feature level when a request needs a higher one and every server supports
+/// it. Until then, older versions can read everything that is written. The same call distributes
+/// the seal's keys, so no secret of the new level is readable by one server only. Main thread of
+/// the leader.
+
+#include <cstdint>
+
+#include "api/rpc/rpc.h"
+#include "base/core/result.h"
+#include "base/run/loop.h"
+#include "base/run/seal.h"
+#include "daemon/cluster/members/raft_control.h"
+#include "daemon/core/replica/replica.h"
+
+namespace conclave::daemon {
+
+class FeatureDemand {
+ public:
+  /// All references outlive this object.
+  FeatureDemand(Loop& main, api::Rpc& rpc, Replica& replica, RaftControl& raft, Seal& seal)
+      : main_(main), rpc_(rpc), replica_(replica), raft_(raft), seal_(seal) {}
+
+  /// Called when a command that needs `level` was refused. Does nothing if a check is running.
+  void want(std::uint64_t level) {
+    if (checks_ == 0) start_check(level, 1);
+  }
+  /// Starts a new cluster at `level` if all its initial servers support it. Retries, because some
+  /// may not be reachable yet. It happens only once, so it does not yield to a running check.
+  void begin_with(std::uint64_t level) { start_check(level, founding_attempts); }
+
+ private:
+  static constexpr int founding_attempts = 30;  ///< One attempt per second.
+
+  void start_check(std::uint64_t level, int attempts);
+  Task<void> raise(std::uint64_t level, int attempts);
+  Task<Result<void>> ask_servers(std::uint64_t level);
+
+  Loop& main_;
+  api::Rpc& rpc_;
+  Replica& replica_;
+  RaftControl& raft_;
+  Seal& seal_;
+  int checks_ = 0;  ///< Those that are running.
+};
+
+}  // namespace conclave::daemon

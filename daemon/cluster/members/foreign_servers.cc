@@ -1,0 +1,133 @@
+#include "daemon/cluster/members/foreign_servers.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/rpc/identity.h"
+#include "base/core/host_port.h"
+#include "base/core/printable.h"
+#include "base/run/run_together.h"
+#include "raft/core/configuration.h"
+
+namespace conclave::daemon {
+namespace {
+
+/// Gives a server that starts time to open its own port, which its join list may name.
+constexpr Nanos first_probe_delay = std::chrono::seconds(1);
+
+bool is_about_cluster(RefusalCode code) {
+  return code == RefusalCode::other_cluster || code == RefusalCode::other_datacenter ||
+         code == RefusalCode::lower_epoch || code == RefusalCode::higher_epoch;
+}
+
+api::RpcIdentity identity_of(const NodeInfo& card) {
+  return {.node_id = card.node.id,
+          .name = card.node.node,
+          .datacenter = card.node.datacenter,
+          .cluster_id = id_from(card.cluster_id),
+          .recovery_epoch = static_cast<std::uint32_t>(card.recovery_epoch),
+          .is_server = card.server};
+}
+
+std::string host_of(const std::string& address) {
+  const auto split = split_host_port(address);
+  return split ? split->host : address;
+}
+
+/// Returns "" unless this server is alone: otherwise the node may be a peer with a bad certificate.
+Task<std::string> refusal_of_stranger(MembershipParts* parts, std::string address) {
+  const NodeInfo& card = parts->card();
+  const bool is_own =
+      address == card.rpc_address || address == join_host_port(card.node.address, card.serf_port);
+  if (is_own || !parts->callbacks.look_at ||
+      !raft::is_alone(parts->raft.configuration(), {card.node.id}))
+    co_return "";
+  const std::vector<Sighting> seen = co_await parts->callbacks.look_at(std::vector(1, address));
+  co_return !seen.empty() && seen.front().kind == Sighting::Kind::refusal ? seen.front().detail
+                                                                          : "";
+}
+
+}  // namespace
+
+ForeignServers::ForeignServers(MembershipParts& parts,
+                               std::function<std::set<std::string>()> join_addresses)
+    : parts_(parts),
+      join_addresses_(std::move(join_addresses)),
+      gauge_(parts.jobs.metrics().gauge(
+          "conclave.members.foreign_servers",
+          "Servers of another cluster that are in the join list, or that call this server")) {
+  if (!parts.callbacks.send_hello) return;
+  parts.jobs.add({.name = "foreign_servers",
+                  .delay = first_probe_delay,
+                  .period = probe_period,
+                  .run = [this](JobRun) { return probe_all(); }});
+}
+
+void ForeignServers::note_caller(const std::string& peer, std::string_view details) {
+  const auto caller = api::decode_rpc_identity(details);
+  if (!caller || !caller->is_server) return;
+  const auto refusal = api::judge(*caller, identity_of(parts_.card()));
+  const std::string host = host_of(peer);
+  if (!refusal || (callers_.size() >= callers_max && !callers_.contains(host))) return;
+  const Caller first{.server = {.address = host, .reason = {}, .since = parts_.clock.wall_now()}};
+  Caller& known = callers_.try_emplace(host, first).first->second;
+  known.server.reason = printable(refusal->sentence);
+  known.last_call = parts_.clock.boot_now();
+  update_gauge();
+}
+
+std::vector<ForeignServer> ForeignServers::list() const {
+  std::vector<ForeignServer> servers;
+  std::set<std::string> hosts;
+  for (const auto& [address, server] : listed_) {
+    servers.push_back(server);
+    hosts.insert(host_of(address));
+  }
+  for (const auto& [host, caller] : callers_) {
+    if (!hosts.contains(host)) servers.push_back(caller.server);
+  }
+  std::ranges::sort(servers, {}, &ForeignServer::address);
+  return servers;
+}
+
+Task<JobResult> ForeignServers::probe_all() {
+  const std::set<std::string> addresses = join_addresses_();
+  std::erase_if(confirmed_, [&](const std::string& one) { return !addresses.contains(one); });
+  std::erase_if(listed_, [&](const auto& entry) { return !addresses.contains(entry.first); });
+  std::vector<Task<bool>> probes;
+  for (const std::string& address : addresses) {
+    if (!confirmed_.contains(address)) probes.push_back(probe(address));
+  }
+  co_await run_together(&parts_.main, "foreign servers", std::move(probes));
+  const Nanos now = parts_.clock.boot_now();
+  std::erase_if(callers_,
+                [&](const auto& entry) { return now - entry.second.last_call > caller_lifetime; });
+  update_gauge();
+  co_return JobResult();
+}
+
+/// Returns whether the server at that address is foreign. Only exchanges hellos, because an
+/// introduction would make a server without a cluster join this one.
+Task<bool> ForeignServers::probe(std::string address) {
+  const Result<HelloAnswer> answer = co_await parts_.callbacks.send_hello(address);
+  std::string reason;
+  if (answer && answer->refusal && is_about_cluster(answer->refusal->code)) {
+    reason = answer->refusal->sentence;
+  } else if (answer ? answer->refusal.has_value() : answer.error().code == ErrorCode::denied) {
+    reason = co_await refusal_of_stranger(&parts_, address);
+  }
+  if (!reason.empty()) {
+    const ForeignServer first{.address = address, .reason = {}, .since = parts_.clock.wall_now()};
+    listed_.try_emplace(address, first).first->second.reason = printable(reason);
+    co_return true;
+  }
+  if (listed_.erase(address) > 0) callers_.erase(host_of(address));
+  if (!answer || answer->refusal || !parts_.card().is_initialised()) co_return false;
+  const auto other = api::decode_rpc_identity(answer->details);
+  if (other && other->cluster_id == id_from(parts_.card().cluster_id)) confirmed_.insert(address);
+  co_return false;
+}
+
+void ForeignServers::update_gauge() { gauge_.set(static_cast<double>(list().size())); }
+
+}  // namespace conclave::daemon

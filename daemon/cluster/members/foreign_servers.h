@@ -1,0 +1,61 @@
+#pragma once
+
+/// Detects servers that are meant to be in this cluster but belong to another one: to a cluster
+/// that was bootstrapped separately, to another datacenter, or to this cluster before a recovery.
+/// Such a server is in a join list here, or has this server in its own. Main thread.
+///
+/// A server whose TLS handshake fails, as with another CA or `encrypt` key, is not detected.
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "daemon/cluster/members/membership_parts.h"
+
+namespace conclave::daemon {
+
+struct ForeignServer {
+  std::string address;  ///< As in the join list, or the IP address that the server called from.
+  std::string reason;   ///< A sentence that names both servers and the remedy.
+  Nanos since{};        ///< Unix time.
+};
+
+class ForeignServers {
+ public:
+  /// The join addresses are probed this often, until they answer as nodes of this cluster.
+  static constexpr Nanos probe_period = std::chrono::seconds(10);
+  /// A caller is forgotten after this long without a call. The default retry_interval is shorter.
+  static constexpr Nanos caller_lifetime = std::chrono::seconds(45);
+  /// Further callers are not recorded.
+  static constexpr std::size_t callers_max = 64;
+
+  ForeignServers(MembershipParts& parts, std::function<std::set<std::string>()> join_addresses);
+
+  /// Records the caller of an RPC connection if it is a foreign server. `peer`: "ip:port";
+  /// `details`: those of its hello.
+  void note_caller(const std::string& peer, std::string_view details);
+  /// Sorted by address. A caller is omitted if the join list has a foreign server on its host.
+  std::vector<ForeignServer> list() const;
+
+ private:
+  struct Caller {
+    ForeignServer server;
+    Nanos last_call{};  ///< Boot time.
+  };
+
+  Task<JobResult> probe_all();
+  Task<bool> probe(std::string address);
+  void update_gauge();
+
+  MembershipParts& parts_;
+  const std::function<std::set<std::string>()> join_addresses_;
+  Gauge& gauge_;
+  std::set<std::string> confirmed_;              ///< Join addresses of nodes of this cluster.
+  std::map<std::string, ForeignServer> listed_;  ///< By join address.
+  std::map<std::string, Caller> callers_;        ///< By IP address.
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,284 @@
+// A server without a log: finds a cluster, or founds one with the others (bootstrap.h).
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "api/model/record.h"
+#include "base/core/host_port.h"
+#include "base/run/file.h"
+#include "base/run/log.h"
+#include "base/run/random.h"
+#include "daemon/cluster/members/bootstrap.h"
+#include "daemon/cluster/members/cluster_join.h"
+
+namespace conclave::daemon {
+namespace {
+
+/// A server looks for a living cluster before it accepts.
+constexpr Nanos proposal_timeout = std::chrono::seconds(15);
+/// The time for news of a server to reach all others: a few rounds of introductions.
+constexpr Nanos news_time = std::chrono::seconds(3);
+/// How long a -dev server waits for the addresses of its join list before it runs on its own.
+constexpr Nanos dev_patience = std::chrono::seconds(15);
+
+UuidBytes random_id() { return id_from({random_bytes(UuidBytes{}.size())}); }
+
+}  // namespace
+
+Task<void> ClusterJoin::find_cluster() {
+  forget_silent();
+  const std::vector<NodeInfo> cards = heard_servers();
+  const NodeInfo* cluster = nullptr;
+  for (const NodeInfo& card : cards) {
+    if (!card.is_initialised()) continue;
+    if (cluster != nullptr && cluster->cluster_id != card.cluster_id) {
+      say("two clusters",
+          fmt::format("{} belongs to cluster {} and {} to cluster {}: this server joins neither; "
+                      "list only servers of one cluster as join addresses",
+                      cluster->node.node, id_text(cluster->cluster_id), card.node.node,
+                      id_text(card.cluster_id)));
+      co_return;
+    }
+    if (cluster == nullptr || card.recovery_epoch >= cluster->recovery_epoch) cluster = &card;
+  }
+  if (cluster == nullptr) co_return co_await bootstrap_if_due();
+  if (is_committed_by(promise_.accepted, cluster->cluster_id)) {
+    // NOLINTNEXTLINE(bugprone-unused-return-value): it reports its own failure.
+    static_cast<void>(become_member(log_of(*promise_.accepted)));
+    co_return;
+  }
+  if (promise_.accepted) {
+    say("promise",
+        fmt::format(
+            "{} belongs to cluster {}, but this server has agreed to bootstrap cluster {} with {}: "
+            "if that one was never bootstrapped, stop this server, remove {} and start it again",
+            cluster->node.node, id_text(cluster->cluster_id),
+            id_text(promise_.accepted->cluster_id), member_names(*promise_.accepted),
+            parts_.options.promise_path));
+    co_return;
+  }
+  log_info("server", "joining cluster {} of {}", id_text(cluster->cluster_id), cluster->node.node);
+  // NOLINTNEXTLINE(bugprone-unused-return-value): it reports its own failure.
+  static_cast<void>(become_member({.cluster_id = id_from(cluster->cluster_id),
+                                   .incarnation = promise_.incarnation,
+                                   .recovery_epoch = cluster->recovery_epoch,
+                                   .first = std::nullopt}));
+}
+
+std::vector<NodeInfo> ClusterJoin::heard_servers() const {
+  std::vector<NodeInfo> cards;
+  cards.reserve(known_.size());
+  for (const auto& [id, known] : known_) cards.push_back(known.said.card);
+  return cards;
+}
+
+Task<void> ClusterJoin::bootstrap_if_due() {
+  if (!is_due_to_bootstrap_alone(heard_servers()) && !due_proposal(heard_servers())) co_return;
+  if (!promise_.accepted) {
+    const Result<void> is_first = co_await history_.check_bootstrap();
+    if (!is_first) co_return say("founding", is_first.error().message);
+  }
+  // More servers may have introduced themselves meanwhile.
+  if (parts_.jobs.is_stopped() || parts_.card().is_initialised()) co_return;
+  if (is_due_to_bootstrap_alone(heard_servers())) {
+    if (parts_.options.bootstraps_if_first)
+      log_warn("server", "found no cluster to join: this -dev server bootstraps its own");
+    // NOLINTNEXTLINE(bugprone-unused-return-value): it reports its own failure.
+    static_cast<void>(bootstrap_alone());
+  } else if (auto proposal = due_proposal(heard_servers())) {
+    co_await found(std::move(*proposal));
+  }
+}
+
+/// Servers without bootstrap_expect are counted only when no new server has appeared for a while
+/// and the whole join list answers. Otherwise a cluster might exist, or form, out of sight.
+std::optional<BootstrapProposal> ClusterJoin::due_proposal(std::span<const NodeInfo> heard) {
+  const NodeInfo& card = parts_.card();
+  auto proposal = proposal_due(card, promise_.accepted, heard, random_id());
+  if (proposal || parts_.clock.boot_now() - last_found_ < news_time) return proposal;
+  proposal = proposal_due(card, promise_.accepted, heard, random_id(), true);
+  const Result<void> answers = check_join_list_answers();
+  if (!proposal || answers) return proposal;
+  say("founding", answers.error().message);
+  return std::nullopt;
+}
+
+Result<void> ClusterJoin::check_join_list_answers() const {
+  for (const std::string& address : join_addresses()) {
+    if (address == parts_.card().rpc_address || answered_.contains(address)) continue;
+    return fail(ErrorCode::unavailable,
+                fmt::format("{} is in the join list of {} but does not answer, and may belong to a "
+                            "cluster: start it, remove it from the list, or set bootstrap_expect "
+                            "on all servers",
+                            address, parts_.card().node.node));
+  }
+  return {};
+}
+
+/// Whether this server, which has no bootstrap_expect, may be a first member of a new cluster.
+Result<void> ClusterJoin::check_may_fill_place() const {
+  if (!parts_.options.is_rejoining) return check_join_list_answers();
+  return fail(ErrorCode::exists, parts_.card().node.node + " is returning to an existing cluster");
+}
+
+bool ClusterJoin::is_due_to_bootstrap_alone(std::span<const NodeInfo> heard) const {
+  if (promise_.accepted) return false;
+  if (parts_.card().bootstrap) return has_sought_ && is_first_of(parts_.card(), heard);
+  if (!parts_.options.bootstraps_if_first) return false;
+  const Nanos patience = check_join_list_answers() ? news_time : dev_patience;
+  return parts_.clock.boot_now() - last_found_ >= patience && is_first_of(parts_.card(), heard);
+}
+
+Result<void> ClusterJoin::bootstrap_alone() {
+  const NodeInfo& card = parts_.card();
+  const BootstrapProposal alone{.cluster_id = id_bytes(random_id()),
+                                .datacenter = card.node.datacenter,
+                                .members = {{.id = card.node.id,
+                                             .name = card.node.node,
+                                             .incarnation = card.incarnation,
+                                             .address = card.rpc_address}}};
+  return become_member(log_of(alone));
+}
+
+/// All have to accept, this server first; a round that fails is begun again with the same proposal.
+Task<void> ClusterJoin::found(BootstrapProposal proposal) {
+  if (auto done = promise(proposal); !done) {
+    say("promise", done.error().message);
+    co_return;
+  }
+  BootstrapRequest request{.proposal = proposal};
+  const std::string accept = api::encode_record(request);
+  const std::string& self = parts_.card().node.id;
+  for (const FirstMember& member : proposal.members) {
+    if (member.id == self) continue;
+    const auto accepted = co_await parts_.rpc.call(member.address, api::RpcMethod::bootstrap,
+                                                   accept, proposal_timeout);
+    if (!accepted) {
+      say("founding",
+          fmt::format("{} ({}) has not agreed to bootstrap cluster {}: {}", member.name,
+                      member.address, id_text(proposal.cluster_id), accepted.error().message));
+      co_return;
+    }
+  }
+  log_info("server", "found expected number of peers, attempting bootstrap: peers={}",
+           member_names(proposal));
+  if (parts_.jobs.is_stopped() || parts_.card().is_initialised()) co_return;
+  if (!become_member(log_of(proposal))) co_return;
+  request.commit = true;
+  const std::string commit = api::encode_record(request);
+  for (const FirstMember& member : proposal.members) {
+    if (member.id == self) continue;
+    // Who misses this hears it with the next introduction.
+    static_cast<void>(co_await parts_.rpc.call(member.address, api::RpcMethod::bootstrap, commit,
+                                               proposal_timeout));
+  }
+}
+
+/// Durable when it returns.
+Result<void> ClusterJoin::promise(const BootstrapProposal& proposal) {
+  CONCLAVE_TRY(judge_proposal(parts_.card(), promise_.accepted, proposal));
+  if (promise_.accepted || parts_.card().is_initialised()) return {};
+  if (parts_.card().expect == 0) CONCLAVE_TRY(check_may_fill_place());
+  BootstrapPromise next = promise_;
+  next.accepted = proposal;
+  CONCLAVE_TRY(write_promise(parts_.options.promise_path, next));
+  promise_ = std::move(next);
+  parts_.options.card.accepted = proposal.cluster_id;
+  log_info("server", "agreed to bootstrap cluster {} with {}", id_text(proposal.cluster_id),
+           member_names(proposal));
+  return {};
+}
+
+Task<Result<std::string>> ClusterJoin::on_bootstrap(std::string body) {
+  const auto request = api::decode_record<BootstrapRequest>(body);
+  if (!request) co_return std::unexpected(request.error());
+  const BootstrapProposal& proposal = request->proposal;
+  if (!request->commit) {
+    if (!promise_.accepted && !parts_.card().is_initialised())
+      CONCLAVE_CO_TRY(co_await history_.check_bootstrap());
+    if (auto done = promise(proposal); !done) {
+      say("proposal of " + id_text(proposal.cluster_id), done.error().message);
+      co_return std::unexpected(done.error());
+    }
+    co_return std::string();
+  }
+  if (parts_.card().is_initialised() && parts_.card().cluster_id == proposal.cluster_id) {
+    co_return std::string();
+  }
+  if (promise_.accepted != proposal || parts_.card().is_initialised()) {
+    co_return fail(ErrorCode::exists, parts_.card().node.node + " has not accepted this cluster");
+  }
+  if (auto done = become_member(log_of(proposal)); !done) co_return std::unexpected(done.error());
+  co_return std::string();
+}
+
+NewLog ClusterJoin::log_of(const BootstrapProposal& proposal) const {
+  return {.cluster_id = id_from(proposal.cluster_id),
+          .incarnation = promise_.incarnation,
+          .recovery_epoch = 0,
+          .first = first_configuration(proposal)};
+}
+
+Result<void> ClusterJoin::become_member(NewLog log) {
+  if (auto made = parts_.callbacks.initialise(log); !made) {
+    log_error("server", "cannot write the log: {}", made.error().message);
+    parts_.callbacks.give_up("cannot write the log: " + made.error().message);
+    return made;
+  }
+  NodeInfo& card = parts_.options.card;
+  card.cluster_id = id_bytes(log.cluster_id);
+  card.recovery_epoch = log.recovery_epoch;
+  card.accepted = {};
+  if (card.server) enter(Phase::taking_part);
+  promise_ = {};
+  // With the log in place it must never be read again; every start with a log removes it too.
+  if (auto removed = remove_file(parts_.options.promise_path); !removed) {
+    log_error("server", "{}", removed.error().message);
+  }
+  return {};
+}
+
+/// Without a log: what was promised, or a new incarnation to make promises with.
+Result<void> ClusterJoin::start() {
+  for (const auto& [written, list] : {std::pair(&parts_.options.start_join, &start_join_),
+                                      std::pair(&parts_.options.retry_join, &retry_join_)}) {
+    for (const std::string& text : *written) {
+      CONCLAVE_TRY_ASSIGN(std::string address, join_address(text, parts_.options.card.serf_port));
+      list->addresses.push_back(std::move(address));
+      list->state = JoinList::State::waiting;
+    }
+  }
+  if (parts_.options.look_up) retry_join_.state = JoinList::State::waiting;
+  NodeInfo& card = parts_.options.card;
+  parts_.names.meet(card.node.id, card.node.node);
+  leader_seen_ = parts_.clock.boot_now();
+  last_found_ = leader_seen_;
+  const bool was_asked = start_join_.state == JoinList::State::waiting ||
+                         retry_join_.state == JoinList::State::waiting;
+  const bool has_left = !parts_.options.left_path.empty() && path_exists(parts_.options.left_path);
+  parts_.wants_in = was_asked || (has_left && parts_.options.rejoin_after_leave);
+  dormant_ = has_left && !parts_.wants_in;
+  if (dormant_) {
+    log_warn("server",
+             "this node has left its cluster and does not rejoin by itself: run `conclave join`, "
+             "or start it with -retry-join or -rejoin");
+  }
+  CONCLAVE_TRY(check_copy());
+  CONCLAVE_TRY(history_.start());
+  if (card.is_initialised()) {
+    begin_with_log();
+  } else {
+    enter(card.server ? Phase::without_log : Phase::taking_part);
+  }
+  if (card.is_initialised() || !card.server) return remove_file(parts_.options.promise_path);
+  CONCLAVE_TRY_ASSIGN(auto kept, read_promise(parts_.options.promise_path));
+  promise_ = kept.value_or(BootstrapPromise{.incarnation = random_id()});
+  if (!kept) CONCLAVE_TRY(write_promise(parts_.options.promise_path, promise_));
+  card.incarnation = id_bytes(promise_.incarnation);
+  if (promise_.accepted) card.accepted = promise_.accepted->cluster_id;
+  if (!card.bootstrap || promise_.accepted || history_.has_places_to_look()) return {};
+  return bootstrap_alone();
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,170 @@
+#include "daemon/cluster/members/history/lookout.h"
+
+#include <set>
+#include <utility>
+
+#include "api/model/record.h"
+#include "api/rpc/identity.h"
+#include "api/rpc/rpc_frame.h"
+#include "base/core/host_port.h"
+#include "base/core/text.h"
+#include "base/net/dial.h"
+#include "base/run/run_together.h"
+#include "daemon/cluster/members/reconcile.h"
+#include "daemon/cluster/members/records.h"
+#include "daemon/core/tables/members.h"
+
+namespace conclave::daemon {
+namespace {
+
+Sighting refusal_at(std::string address, std::string why, bool is_transient = false) {
+  return {.kind = Sighting::Kind::refusal,
+          .where = std::move(address),
+          .detail = std::move(why),
+          .is_transient = is_transient};
+}
+
+Sighting sighting_of(std::string address, const Introduction& said, bool may_serve) {
+  const NodeInfo& card = said.card;
+  Sighting seen{.kind = Sighting::Kind::server,
+                .where = std::move(address),
+                .detail = card.node.node,
+                .history = {.cluster_id = id_text(card.cluster_id),
+                            .epoch = card.recovery_epoch,
+                            .stage = ClusterHistory::Stage::begun,
+                            .address = card.rpc_address,
+                            .voters = said.servers.size(),
+                            .has_leader = !said.leader_address.empty(),
+                            .is_leader = said.leader_address == card.rpc_address},
+                .named = said.servers};
+  if (seen.named.size() > Introduction::servers_max) seen.named.resize(Introduction::servers_max);
+  if (!card.is_initialised()) seen.kind = Sighting::Kind::empty_server;
+  if (!card.server || !may_serve) seen.kind = Sighting::Kind::agent;
+  if (said.history) {
+    seen.history.stage = static_cast<ClusterHistory::Stage>(said.history->stage);
+    seen.history.voters = said.history->voters;
+    seen.history.uptime = said.history->uptime;
+  }
+  return seen;
+}
+
+/// RpcClient cannot make this call: it reports a refusal like silence, and rejects a rebuilt server
+/// whose first certificate still has its host's name.
+Task<Result<Introduction>> send_inquiry(std::shared_ptr<FramedStream> stream, Asker asker) {
+  Introduction inquiry;
+  inquiry.card.server = false;
+  inquiry.card.node.datacenter = asker.datacenter;
+  inquiry.card.rpc_address = asker.address;
+  const std::string body = api::encode_record(inquiry);
+  std::string call;
+  api::append_rpc_frame(call, {.kind = api::RpcFrameKind::call,
+                               .id = 1,
+                               .method = api::RpcMethod::introduce,
+                               .size = body.size(),
+                               .bytes = body});
+  stream->set_frame_limit(api::rpc_frame_bytes_max);
+  stream->set_deadline(inquiry_timeout);
+  CONCLAVE_CO_TRY(co_await stream->write(call));
+  while (true) {
+    CONCLAVE_CO_TRY_ASSIGN(const std::string_view bytes, co_await stream->read_frame());
+    CONCLAVE_CO_TRY_ASSIGN(const api::RpcFrame frame, api::decode_rpc_frame(bytes));
+    if (frame.kind == api::RpcFrameKind::error)
+      co_return fail(frame.code, std::string(frame.bytes));
+    if (frame.kind == api::RpcFrameKind::reply)
+      co_return api::decode_record<Introduction>(frame.bytes);
+  }
+}
+
+/// Fails if the TLS handshake is denied.
+Task<Result<Sighting>> inquire(Loop* loop, std::string address, Asker asker) {
+  const api::RpcIdentity self{
+      .node_id = asker.node_id, .name = asker.name, .datacenter = asker.datacenter};
+  DialOptions options{.address = address,
+                      .hello = {Purpose::rpc, api::encode_rpc_identity(self)},
+                      .timeout = inquiry_timeout,
+                      .tls = asker.tls};
+  const Result<Dialled> dialled = co_await dial(*loop, std::move(options));
+  if (!dialled && dialled.error().code == ErrorCode::denied)
+    co_return std::unexpected(dialled.error());
+  if (!dialled) co_return Sighting{.where = address};
+  if (const auto& refusal = dialled->answer.refusal) {
+    const RefusalCode code = refusal->code;
+    Sighting seen = refusal_at(address, refusal->sentence,
+                               code == RefusalCode::too_many || code == RefusalCode::not_ready);
+    if (code == RefusalCode::other_datacenter && !asker.datacenter.empty())
+      seen.kind = Sighting::Kind::other_datacenter;
+    co_return seen;
+  }
+  const bool may_serve = dialled->stream->peer_may_serve();
+  const auto said = co_await send_inquiry(dialled->stream, std::move(asker));
+  dialled->stream->lift_deadline();
+  dialled->stream->close();
+  co_return said
+      ? sighting_of(address, *said, may_serve)
+      : refusal_at(address, said.error().message, said.error().code != ErrorCode::denied);
+}
+
+/// An empty server that waits for its certificate denies the handshake too. Without certificates,
+/// nothing else that a node says is believed.
+Task<Sighting> look_at_one(Loop* loop, std::string address, Asker asker) {
+  const Result<Sighting> seen = co_await inquire(loop, address, asker);
+  if (seen) co_return *seen;
+  if (asker.tls.calls_with_certificate()) {
+    const Asker nameless{.datacenter = asker.datacenter, .tls = NodeTls(asker.tls.keyring)};
+    const Result<Sighting> plain = co_await inquire(loop, address, nameless);
+    if (plain && plain->kind == Sighting::Kind::empty_server)
+      co_return Sighting{.kind = plain->kind, .where = address};
+  }
+  co_return refusal_at(address, seen.error().message);
+}
+
+Task<void> store_and_stop(Loop* loop, Task<std::vector<Sighting>> look,
+                          std::vector<Sighting>* sightings) {
+  *sightings = co_await std::move(look);
+  loop->stop();
+}
+
+}  // namespace
+
+Task<std::vector<Sighting>> look_at(Loop* loop, std::vector<std::string> addresses, Asker asker) {
+  std::vector<Sighting> sightings;
+  std::set<std::string> asked{"", asker.address};
+  for (int round = 0; round < 2; ++round) {
+    std::vector<Task<Sighting>> looks;
+    for (const std::string& address : std::exchange(addresses, {})) {
+      if (asked.insert(address).second) looks.push_back(look_at_one(loop, address, asker));
+    }
+    std::vector<Sighting> found = co_await run_together(loop, "inquiry", std::move(looks));
+    for (Sighting& one : found) {
+      asked.insert(one.history.address);
+      addresses.insert(addresses.end(), one.named.begin(), one.named.end());
+      sightings.push_back(std::move(one));
+    }
+  }
+  co_return sightings;
+}
+
+std::vector<Sighting> look_now(std::vector<std::string> addresses, Asker asker) {
+  std::vector<Sighting> sightings;
+  if (addresses.empty()) return sightings;
+  Loop loop("lookout");
+  loop.spawn(
+      "lookout",
+      store_and_stop(&loop, look_at(&loop, std::move(addresses), std::move(asker)), &sightings));
+  loop.run();
+  return sightings;
+}
+
+std::vector<std::string> former_servers(const ReadRows& rows) {
+  std::vector<std::string> addresses;
+  visit_members(rows, [&](const api::Member& member) {
+    const auto tag = member.tags.find("port");
+    const auto port = tag == member.tags.end() ? std::nullopt : parse_u64(tag->second);
+    if (port && is_server(member))
+      addresses.push_back(join_host_port(member.address, static_cast<std::int64_t>(*port)));
+    return true;
+  });
+  return addresses;
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,36 @@
+#pragma once
+
+/// Asks addresses what runs there. The *inquiry* is an introduction without a node ID, after a
+/// hello without a cluster. So nodes of every cluster, epoch and release answer it, and none joins
+/// the asker.
+
+#include <string>
+#include <vector>
+
+#include "base/net/tls/node_tls.h"
+#include "base/run/loop.h"
+#include "daemon/cluster/members/history/rule.h"
+#include "daemon/core/store/rows.h"
+
+namespace conclave::daemon {
+
+struct Asker {
+  std::string datacenter = {};
+  std::string node_id = {};  ///< This and the name must match the certificate, if there is one.
+  std::string name = {};
+  NodeTls tls = {};
+  std::string address = {};  ///< A server's RPC address, at which the other server asks back.
+};
+
+/// An address that takes longer to connect is silent.
+inline constexpr Nanos inquiry_timeout = std::chrono::seconds(2);
+
+/// Asks all addresses ("host:port") at once, and then the servers that they name.
+Task<std::vector<Sighting>> look_at(Loop* loop, std::vector<std::string> addresses, Asker asker);
+/// Blocks, and runs look_at() on a loop of its own.
+std::vector<Sighting> look_now(std::vector<std::string> addresses, Asker asker);
+
+/// The RPC addresses of the servers in a member table.
+std::vector<std::string> former_servers(const ReadRows& rows);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,50 @@
+#pragma once
+
+/// The file <data_dir>/raft/history. A recovery or a rebuild leaves it for the server's first
+/// start, and the server records in it what became of that history. Blocking.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/model/field.h"
+#include "base/core/duration.h"
+#include "base/core/result.h"
+#include "daemon/cluster/members/history/uptime.h"
+
+namespace conclave::daemon {
+
+struct HistoryNote {
+  std::vector<std::string> former_servers = {};  ///< RPC addresses.
+  /// The newest position that the command saw in the backups; zeros if it did not look.
+  std::uint64_t backup_epoch = 0;
+  std::uint64_t backup_index = 0;
+  bool is_forced = false;      ///< The command had -allow-split-brain, and the original may run.
+  Nanos began_at{};            ///< Unix time; zero until the server has found no sign of life.
+  std::string abandoned = {};  ///< Why the server must never serve this history; "" = it may.
+
+  static constexpr auto fields() {
+    using api::field;
+    using N = HistoryNote;
+    return api::FieldTable{field(1, "FormerServers", &N::former_servers),
+                           field(2, "BackupEpoch", &N::backup_epoch),
+                           field(3, "BackupIndex", &N::backup_index),
+                           field(4, "Forced", &N::is_forced),
+                           field(5, "BeganAt", &N::began_at),
+                           field(6, "Abandoned", &N::abandoned)};
+  }
+};
+
+/// Creates the directory if needed. The note is durable when this returns.
+Result<void> write_history_note(const std::string& raft_directory, const HistoryNote& note);
+/// nullopt if there is none. The error for a damaged one names the file and the remedy.
+Result<std::optional<HistoryNote>> read_history_note(const std::string& raft_directory);
+bool is_history_abandoned(const std::string& raft_directory);
+
+/// The file <data_dir>/raft/uptime, which every server rewrites while it has a leader.
+Result<void> write_uptime(const std::string& raft_directory, const Uptime& uptime);
+/// Empty if the file is missing or damaged: the other servers have it too.
+Uptime read_uptime(const std::string& raft_directory);
+
+}  // namespace conclave::daemon

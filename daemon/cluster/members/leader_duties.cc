@@ -1,0 +1,225 @@
+// Serialised membership changes, Raft configuration changes, and the leader's regular round.
+
+#include "daemon/cluster/members/leader_duties.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "base/run/log.h"
+#include "base/run/sleep.h"
+#include "daemon/cluster/members/dead_servers.h"
+#include "daemon/cluster/members/quorum_guard.h"
+#include "daemon/core/replica/call_leader.h"
+#include "daemon/core/replica/replica.h"
+#include "daemon/core/tables/nodes.h"
+#include "daemon/core/tables/single_rows.h"
+#include "raft/core/configuration.h"
+
+namespace conclave::daemon {
+namespace {
+
+constexpr Nanos reconciliation_period = std::chrono::seconds(1);
+constexpr Nanos change_max = std::chrono::seconds(10);
+constexpr Nanos look_again = std::chrono::milliseconds(20);
+constexpr double lease_of_no_leader = std::numeric_limits<double>::quiet_NaN();
+
+using Status = api::MemberStatus;
+
+}  // namespace
+
+LeaderDuties::LeaderDuties(MembershipParts& parts)
+    : parts_(parts),
+      turns_(parts.main, parts.clock, turns_max, turn_patience),
+      leases_(parts.options.leases),
+      lease_seconds_(parts.jobs.metrics().gauge(
+          "conclave.members.lease_seconds",
+          "Silence after which an agent is marked as failed; reported only by the leader")),
+      leases_held_(
+          parts.jobs.metrics().gauge("conclave.members.leases_held",
+                                     "Silent agents that the mass-failure guard keeps alive")) {
+  lease_seconds_.set(lease_of_no_leader);
+  parts.jobs.add({.name = "member_reconciliation",
+                  .scope = JobScope::term,
+                  .period = reconciliation_period,
+                  .backoff_max = reconciliation_period,
+                  .log_as = "server",
+                  .begin = [this] { begin_term(); },
+                  .end = [this] { end_term(); },
+                  .run = [this](JobRun run) { return round(run); }});
+}
+
+void LeaderDuties::begin_term() {
+  leases_.begin(parts_.lease_time());
+  review_.begin();
+  fast_rounds_left_ = rounds_for_all;
+}
+
+void LeaderDuties::end_term() {
+  // A restore ends the job's term while this server still leads.
+  was_restored_ = parts_.jobs.is_leading();
+  if (was_restored_) return;
+  established_ = false;
+  lease_seconds_.set(lease_of_no_leader);
+  leases_held_.set(0);
+  stability_.clear();
+  blocked_.clear();
+  index_ = MemberIndex();
+}
+
+Task<JobResult> LeaderDuties::round(JobRun run) {
+  // A restore causes no extra round, which would change the restored nodes before it has returned.
+  if (std::exchange(was_restored_, false)) co_return JobResult();
+  if (!established_) {
+    const auto done = co_await establish();
+    if (!done) co_return fail("cannot register this server yet", done.error());
+    if (run.is_cancelled()) co_return JobResult();
+    established_ = true;
+  }
+  stability_.note(autopilot_facts(), parts_.clock.wall_now());
+  co_await follow_restore(run);
+  co_await reconcile_members(run);
+  if (!run.is_cancelled()) look_for_silent_nodes();
+  co_await run_autopilot(run);
+  co_return JobResult();
+}
+
+/// This server's own registration, and what a new cluster begins with.
+Task<Result<void>> LeaderDuties::establish() {
+  parts_.wants_in = false;  // Otherwise it would rejoin after an operator has removed it.
+  JoinRequest self{.card = parts_.card()};
+  CONCLAVE_CO_TRY(co_await admit(std::move(self)));
+  if (read_autopilot(parts_.reader.open().rows())) co_return Result<void>();
+  co_return co_await write(SetAutopilot{.config = parts_.options.autopilot, .cas = true});
+}
+
+Task<void> LeaderDuties::run_autopilot(JobRun run) {
+  if (run.is_cancelled() || !is_settled()) co_return;
+  AutopilotPlan plan = autopilot_plan(autopilot_facts());
+  if (plan.blocked != blocked_ && !plan.blocked.empty()) {
+    log_warn("autopilot", "{}", plan.blocked);
+  }
+  blocked_ = plan.blocked;
+  if (!plan.successor.empty() && !parts_.raft.is_transferring() &&
+      parts_.raft.transfer_leadership({plan.successor})) {
+    log_info("autopilot", "transferring leadership, because this server is a read replica");
+  }
+  if (plan.changes.empty()) co_return;
+  auto turn = co_await turns_.take();
+  if (!turn || run.is_cancelled() || !is_settled()) co_return;
+  // The previous mutex holder may have changed the plan's inputs: a readmitted server is a
+  // learner whose member is no longer marked as left.
+  plan = autopilot_plan(autopilot_facts());
+  if (plan.changes.empty()) co_return;
+  for (const raft::MembershipChange& change : plan.changes) {
+    using Kind = raft::MembershipChange::Kind;
+    const std::string& id = change.server.id.value;
+    log_info("autopilot", "{}: name={} id={} address={}",
+             change.kind == Kind::remove   ? "Removing dead server"
+             : change.kind == Kind::demote ? "Demoting server to non-voter"
+                                           : "Promoting server to voter",
+             parts_.names.name_of(id), id, change.server.address);
+  }
+  // The tag comes first, because this server may lose the lead before it has written more.
+  for (api::Member& member : read_members(plan.removed)) {
+    if (static_cast<Status>(member.status) != Status::failed) continue;
+    member.tags[removed_as_dead_tag] = "1";
+    if (!co_await write(MemberUpdate{.member = std::move(member)})) co_return;
+  }
+  const auto changed = co_await change(plan.changes);
+  if (!changed) {
+    log_warn("autopilot", "cannot change the Raft configuration: {}", changed.error().message);
+    co_return;
+  }
+  for (const api::Member& member : read_members(plan.removed)) {
+    const auto marked = co_await mark(member, Status::left);
+    if (!marked) log_warn("autopilot", "member={}: {}", member.name, marked.error().message);
+  }
+}
+
+bool LeaderDuties::is_settled() const {
+  return parts_.raft.configuration().outgoing.empty() &&
+         parts_.raft.configuration_index() <= parts_.raft.commit_index();
+}
+
+/// Returns once the new configuration is in force and committed.
+Task<Result<void>> LeaderDuties::change(Changes changes) {
+  CONCLAVE_CO_TRY(co_await check_living_majority(&parts_, changes));
+  const Nanos deadline = parts_.clock.boot_now() + change_max;
+  const bool removes_self = std::ranges::any_of(changes, [&](const raft::MembershipChange& one) {
+    return one.kind == raft::MembershipChange::Kind::remove &&
+           one.server.id.value == parts_.card().node.id;
+  });
+  bool asked = false;
+  Error last{ErrorCode::unavailable, "it has not been contacted yet"};
+  while (parts_.clock.boot_now() < deadline && !parts_.jobs.is_stopped()) {
+    if (!asked && !parts_.raft.is_leader()) {
+      co_return fail_without_leader();
+    }
+    if (!asked) {
+      const auto begun = parts_.raft.change_membership(changes);
+      asked = begun.has_value();
+      if (!begun && begun.error().code != ErrorCode::unavailable) {
+        co_return std::unexpected(begun.error());
+      }
+      if (!begun) last = begun.error();
+    }
+    // A leader that removed itself leads until that is committed.
+    if (asked && (is_settled() || (removes_self && !parts_.raft.is_leader()))) {
+      co_return Result<void>();
+    }
+    if (asked && !parts_.raft.is_leader()) break;
+    co_await sleep_for(parts_.main, look_again);
+  }
+  if (!asked) co_return std::unexpected(last);
+  co_return fail(
+      ErrorCode::unknown_outcome,
+      "no majority confirmed the Raft configuration change in time; it may still take effect");
+}
+
+Task<Result<void>> LeaderDuties::write(CommandBody body) {
+  const auto outcome = co_await parts_.replica.propose(Command{.body = std::move(body)});
+  if (!outcome) co_return std::unexpected(outcome.error());
+  if (!outcome->error.empty()) co_return fail(ErrorCode::failed, outcome->error);
+  co_return Result<void>();
+}
+
+AutopilotFacts LeaderDuties::autopilot_facts() {
+  AutopilotFacts facts;
+  facts.config = read_autopilot(parts_.reader.open().rows()).value_or(parts_.options.autopilot);
+  facts.now_ms = parts_.replica.cluster_time_ms();
+  facts.leader_last_index = parts_.raft.last_index().value;
+  facts.heartbeat = parts_.raft.heartbeat();
+  const auto members = read_servers();
+  const auto peers = parts_.raft.peers();
+  for (const raft::Server& server : parts_.raft.configuration().servers) {
+    const std::string& id = server.id.value;
+    ServerFacts one{.server = server, .is_leader = id == parts_.card().node.id};
+    const auto member = std::ranges::find(members, id, &api::Member::id);
+    if (member != members.end()) one.member = *member;
+    if (const std::string& tag = facts.config.redundancy_zone_tag; one.member && !tag.empty()) {
+      one.zone =
+          find_node(parts_.reader.open().rows(), member->name).value_or(api::Node{}).meta[tag];
+    }
+    raft::Index last = parts_.raft.last_index();
+    if (!one.is_leader) {
+      one.heard = heard_of(id, peers);
+      one.is_behind = parts_.replica.is_follower_behind(id);
+      const auto peer = std::ranges::find(peers, server.id, &raft::PeerStanding::id);
+      last = peer == peers.end() ? raft::Index{} : peer->match_index;
+      if (peer != peers.end()) {
+        one.caught_up_for =
+            parts_.raft.tick_length() * static_cast<std::int64_t>(peer->ticks_caught_up);
+        one.percent_received = peer->percent_received;
+      }
+    }
+    one.last_index = last.value;
+    one.last_term = parts_.raft.term_at(last).value_or(raft::Term{}).value;
+    facts.servers.push_back(std::move(one));
+  }
+  return facts;
+}
+
+}  // namespace conclave::daemon

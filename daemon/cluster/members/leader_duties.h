@@ -1,0 +1,122 @@
+#pragma once
+
+/// What a leader does for servers and members: admits them, lets them leave, keeps their status and
+/// the catalog up to date, and removes dead ones. One change at a time; others wait for it. Main
+/// thread.
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/core/result.h"
+#include "base/net/repeats.h"
+#include "base/run/metrics.h"
+#include "daemon/cluster/members/async_mutex.h"
+#include "daemon/cluster/members/autopilot_plan.h"
+#include "daemon/cluster/members/join_rules.h"
+#include "daemon/cluster/members/leases/lease_review.h"
+#include "daemon/cluster/members/member_index.h"
+#include "daemon/cluster/members/membership_parts.h"
+#include "daemon/cluster/members/node_leases.h"
+
+namespace conclave::daemon {
+
+class LeaderDuties {
+ public:
+  explicit LeaderDuties(MembershipParts& parts);
+
+  // --- for this server and for calls of others; ErrorCode::no_leader when it does not lead
+  Task<Result<void>> admit(JoinRequest request);
+  Task<Result<void>> let_go(LeaveRequest request);
+  /// operator/raft/peer: one of the two is given. Fails if no living majority would remain.
+  Task<Result<void>> remove_peer(std::string id, std::string address);
+  /// "" = whoever has most of the log. Returns when another server leads or it was given up.
+  Task<Result<void>> transfer_leadership(std::string id);
+
+  /// Which agents are alive, as their servers report it.
+  NodeLeases& leases() { return leases_; }
+  AutopilotFacts autopilot_facts();
+  const Stability& stability() const { return stability_; }
+
+ private:
+  using Changes = std::vector<raft::MembershipChange>;
+
+  /// Maximum number of waiters for the mutex, and their timeout.
+  static constexpr std::size_t turns_max = 64;
+  static constexpr Nanos turn_patience = std::chrono::seconds(10);
+  /// Members for which nothing is due are compared with the catalog in turns, a fixed number in
+  /// each round. In a new term and after a failed write, all are compared within this many rounds.
+  static constexpr std::size_t rounds_for_all = 30;
+
+  Task<Result<void>> admit_in_turn(JoinRequest request);
+  /// Queries the members that conflict with the joining node's NodeInfo.
+  Task<ClusterFacts> look_around(NodeInfo card, ClusterFacts facts);
+  Task<std::optional<NodeInfo>> who_answers_at(std::string address);
+  Task<void> tell_namesake(NodeInfo newcomer);
+  std::string rpc_address_of(const api::Member& member) const;
+  /// Asks it now.
+  Task<bool> answers(api::Member member);
+  Task<Result<void>> let_go_in_turn(LeaveRequest request);
+  Task<Result<void>> remove_member(api::Member member);
+  /// Whether that server has to leave the configuration. False: it is not in it, or it is the only
+  /// voter and just stops. Fails by the rule of quorum_guard.h.
+  Task<Result<bool>> check_departure(std::string id);
+  Task<Result<void>> mark(api::Member member, api::MemberStatus status);
+  Task<Result<void>> deregister(std::string name, std::string id);
+  Task<Result<void>> change(Changes changes);
+  bool is_settled() const;
+  Task<Result<void>> write(CommandBody body);
+  void begin_term();
+  void end_term();
+  /// Once a second: statuses, catalog, autopilot.
+  Task<JobResult> round(JobRun run);
+  Task<Result<void>> establish();
+  Task<void> reconcile_members(JobRun run);
+  Task<void> reconcile_member(JobRun run, MemberFacts facts);
+  void advance_leases(Nanos now);
+  /// Returns the names of the agents whose lease says something else than the table.
+  std::vector<std::string> review_leases();
+  Task<void> run_autopilot(JobRun run);
+  // restored/after_restore.cc
+  Task<void> follow_restore(JobRun run);
+  std::vector<api::Member> read_absent_members();
+  // leases/silent_nodes.cc
+  void look_for_silent_nodes();
+  Task<void> greet_all(std::vector<std::string> names, Nanos pause);
+  Task<bool> greet(api::Member member);
+
+  /// Brought up to the present state.
+  const MemberIndex& members();
+  std::vector<api::Member> read_members(const std::vector<std::string>& names);
+  std::vector<api::Member> read_servers() { return read_members(members().servers()); }
+  std::vector<api::Member> read_awaited_servers();
+  std::vector<std::string> members_to_look_at();
+  std::vector<MemberFacts> read_facts(std::span<const std::string> names);
+  /// As far as they concern a node that wants to join.
+  ClusterFacts cluster_facts(const NodeInfo& card);
+  Heard heard_of(const std::string& id, const std::vector<raft::PeerStanding>& peers) const;
+
+  MembershipParts& parts_;
+  AsyncMutex turns_;
+  NodeLeases leases_;
+  LeaseReview review_;
+  Gauge& lease_seconds_;
+  Gauge& leases_held_;
+  MemberIndex index_;
+  std::string looked_at_;  ///< The last key of the index whose turn it was.
+  std::size_t fast_rounds_left_ = 0;
+  bool established_ = false;
+  bool was_restored_ = false;
+  std::uint64_t followed_restore_ = 0;  ///< Its absent members were marked as failed.
+  Nanos next_greeting_{};
+  std::set<std::string> departing_;  ///< Ids whose leave is being carried out.
+  std::string blocked_;              ///< Said last about dead servers that stay.
+  Repeats said_;
+  Stability stability_;
+};
+
+}  // namespace conclave::daemon

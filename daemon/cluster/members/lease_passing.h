@@ -1,0 +1,50 @@
+#pragma once
+
+/// Reports to the leader which of this server's agents have renewed their leases, once a second in
+/// one call, and tells the agents the lease that the leader grants in its reply. Main thread.
+
+#include <string>
+#include <unordered_set>
+
+#include "base/core/result.h"
+#include "base/core/rng.h"
+#include "daemon/cluster/members/membership_parts.h"
+#include "daemon/cluster/members/node_leases.h"
+
+namespace conclave::daemon {
+
+class LeasePassing {
+ public:
+  /// `leases`: of this server, for when it leads.
+  LeasePassing(MembershipParts& parts, NodeLeases& leases);
+
+  /// An agent's renewal.
+  Result<LeaseReply> on_renew(const api::RpcPeer& peer, const LeaseRenewal& renewal);
+  /// Another server's agents, if this one leads.
+  Result<LeaseGrant> on_pass(const LeasePass& pass);
+
+  /// Agents that wait to be passed on; a renewal beyond is ErrorCode::too_many.
+  static constexpr std::size_t waiting_max = 65'536;
+
+ private:
+  Task<JobResult> pass();
+  bool is_cut_off(Nanos now) const;
+  void take_grant(std::string_view reply, Nanos asked_at);
+  /// Zero: the agents follow their own setting.
+  Nanos lease_to_tell(Nanos now);
+  std::uint64_t member_count(const ReadRows& rows, Nanos now);
+
+  MembershipParts& parts_;
+  NodeLeases& leases_;
+  std::unordered_set<std::string> waiting_;
+  Nanos next_pass_{};
+  Nanos failing_since_{};  ///< Zero: the last pass reached the leader.
+  std::uint64_t members_ = 0;
+  Nanos counted_at_{};
+  std::uint64_t counted_revision_ = 0;  ///< The member table's last change at that time.
+  Nanos granted_{};
+  Nanos granted_until_{};
+  Rng rng_;
+};
+
+}  // namespace conclave::daemon

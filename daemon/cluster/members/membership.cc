@@ -1,0 +1,271 @@
+#include "daemon/cluster/members/membership.h"
+
+#include <utility>
+
+#include "api/model/record.h"
+#include "api/rpc/lasting_calls.h"
+#include "base/core/text.h"
+#include "base/run/file.h"
+#include "base/run/log.h"
+#include "base/run/run_on.h"
+#include "daemon/cluster/members/join_rules.h"
+#include "daemon/cluster/members/reconcile.h"
+#include "daemon/core/replica/call_leader.h"
+#include "daemon/core/tables/members.h"
+#include "daemon/core/tables/single_rows.h"
+#include "raft/core/configuration.h"
+
+namespace conclave::daemon {
+namespace {
+
+constexpr Nanos tick_period = std::chrono::milliseconds(250);
+/// How long a leave waits for a leader: long enough for a transfer of leadership and an election.
+constexpr Nanos leave_max = std::chrono::seconds(30);
+constexpr int leave_hops_max = 3;
+
+/// A connection outlives a revocation by a few seconds, also one that is older than the
+/// certificate.
+Result<void> check_not_revoked(const ReadRows& rows, const api::RpcPeer& peer) {
+  const auto security = read_security(rows);
+  if (!security) return {};
+  for (const api::RevokedNode& one : security->revoked) {
+    if (equal_ignoring_case(one.node, peer.name) && peer.certified_at < one.before)
+      return fail(ErrorCode::denied, "the certificate of " + peer.name + " was revoked");
+  }
+  return {};
+}
+
+}  // namespace
+
+Membership::Membership(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers& handlers, Replica& replica,
+                       RaftControl& raft, Reader& reader, MembershipOptions options,
+                       MembershipCallbacks callbacks)
+    : parts_{jobs, rpc, replica, raft, reader, std::move(options), std::move(callbacks)},
+      cluster_join_(parts_),
+      foreign_(parts_,
+               [this] {
+                 // The hello of a successor makes agents follow it.
+                 return history().holds_back() ? std::set<std::string>()
+                                               : cluster_join_.join_addresses();
+               }),
+      duties_(parts_),
+      passing_(parts_, duties_.leases()) {
+  handlers.add(introduce_rpc, [this](const api::RpcPeer& peer, std::string body) {
+    return cluster_join_.on_introduce(std::move(body), peer.may_serve);
+  });
+  handlers.add(bootstrap_rpc, [this](api::RpcPeer, std::string body) {
+    return cluster_join_.on_bootstrap(std::move(body));
+  });
+  handlers.add(join_rpc, [this](api::RpcPeer peer, std::string body) {
+    return on_join(std::move(peer), std::move(body));
+  });
+  handlers.add(leave_rpc, [this](api::RpcPeer peer, std::string body) {
+    return on_leave(std::move(peer), std::move(body));
+  });
+  api::serve(handlers, remove_server_rpc, [this](const api::RpcPeer&, std::string id) {
+    return duties_.remove_peer(std::move(id), "");
+  });
+  api::serve(handlers, renew_node_rpc,
+             [this](const api::RpcPeer& peer, const LeaseRenewal& renewal) {
+               return passing_.on_renew(peer, renewal);
+             });
+  api::serve(handlers, pass_leases_rpc,
+             [this](const api::RpcPeer&, const LeasePass& pass) { return passing_.on_pass(pass); });
+  api::serve(handlers, list_members_rpc,
+             [this](const api::RpcPeer&, api::NoRequest) { return MemberList{members()}; });
+  api::serve(handlers, ask_supported_level_rpc, [](const api::RpcPeer&, api::NoRequest) {
+    return std::to_string(supported_feature_level);
+  });
+  jobs.add({.name = "discovery", .period = tick_period, .run = [this] {
+              tell_leader();
+              cluster_join_.tick();
+              return JobResult();
+            }});
+}
+
+Result<void> Membership::start() {
+  CONCLAVE_TRY(cluster_join_.start());
+  CONCLAVE_ASSERT(parts_.security != nullptr);
+  return {};
+}
+
+/// Once for each change of leader; the leader itself says so in words of its own.
+void Membership::tell_leader() {
+  const LeaderInfo leader = parts_.replica.leader();
+  if (leader.leader_id.empty() || leader.leader_id == leader_told_) return;
+  leader_told_ = leader.leader_id;
+  if (leader.is_leader) return;
+  log_info("server", "New leader elected: payload={} id={} address={}", name_of(leader.leader_id),
+           leader.leader_id, leader.leader_address);
+}
+
+template <class T>
+Task<T> Membership::on_main(Task<T> task) {
+  if (parts_.main.is_here()) co_return co_await std::move(task);
+  co_return co_await run_on(parts_.main, std::move(task));
+}
+
+Task<Result<void>> Membership::join(std::string address) {
+  return on_main(cluster_join_.join(std::move(address)));
+}
+
+Task<Result<void>> Membership::leave() { return on_main(leave_on_main()); }
+
+Task<Result<void>> Membership::force_leave(std::string name, bool prune, CancelToken cancellation) {
+  return on_main(at_leader({.name = std::move(name), .id = {}, .forced = true, .prune = prune},
+                           std::move(cancellation)));
+}
+
+/// Where a request for the leader is to go instead; "" when this server leads or knows none.
+std::string Membership::leader_elsewhere() const {
+  return parts_.raft.is_leader() ? std::string() : parts_.replica.leader().leader_address;
+}
+
+Task<Result<std::string>> Membership::on_join(api::RpcPeer peer, std::string body) {
+  auto request = api::decode_record<JoinRequest>(body);
+  if (!request) co_return std::unexpected(request.error());
+  const api::Node& node = request->card.node;
+  const auto allowed = check_speaker(peer, node.id, node.node);
+  if (!allowed) co_return std::unexpected(allowed.error());
+  if (parts_.security->revocation_shuts_out())
+    CONCLAVE_CO_TRY(check_not_revoked(parts_.reader.open().rows(), peer));
+  if (request->card.server && !peer.may_serve) {
+    co_return fail(ErrorCode::denied, node.node + " has the certificate of an agent, not a server");
+  }
+  if (const std::string leader = leader_elsewhere(); !leader.empty()) {
+    if (request->relay) co_return co_await pass_on(api::RpcMethod::join, leader, std::move(body));
+    co_return api::encode_record(LeaderReply{leader});
+  }
+  if (auto done = co_await duties_.admit(std::move(*request)); !done) {
+    co_return std::unexpected(done.error());
+  }
+  co_return api::encode_record(LeaderReply{});
+}
+
+/// Somebody who has taken over an agent could otherwise send all others away, with their
+/// certificates: an operator must have asked it to.
+Result<void> Membership::check_leave(const api::RpcPeer& peer, const LeaveRequest& request) {
+  if (!request.forced) return check_speaker(peer, request.id, request.name);
+  if (peer.may_serve) return {};
+  const auto& check = parts_.callbacks.check_writing;
+  if (parts_.options.access.enabled && check) {
+    return check(parts_.reader.open().rows(), request.token, api::Resource::operator_, "");
+  }
+  if (!peer.is_certified) return {};
+  return fail(ErrorCode::denied,
+              "only a server can remove " + request.name + ": send the request to a server");
+}
+
+Task<Result<std::string>> Membership::on_leave(api::RpcPeer peer, std::string body) {
+  auto request = api::decode_record<LeaveRequest>(body);
+  if (!request) co_return std::unexpected(request.error());
+  const auto allowed = check_leave(peer, *request);
+  if (!allowed) co_return std::unexpected(allowed.error());
+  if (const std::string leader = leader_elsewhere(); !leader.empty()) {
+    if (request->relay) co_return co_await pass_on(api::RpcMethod::leave, leader, std::move(body));
+    co_return api::encode_record(LeaderReply{leader});
+  }
+  if (auto done = co_await let_go(std::move(*request)); !done) {
+    co_return std::unexpected(done.error());
+  }
+  co_return api::encode_record(LeaderReply{});
+}
+
+/// Who was sent away does not come back with the certificate that it has.
+Task<Result<void>> Membership::let_go(LeaveRequest request) {
+  const std::string name = request.forced ? request.name : "";
+  request.shuts_out = request.forced && parts_.security->revocation_shuts_out();
+  const auto member = find_member(parts_.reader.open().rows(), request.name);
+  if (request.shuts_out && member && !is_server(*member)) {
+    // An agent joins again as soon as it is not listed. A server's removal can be refused.
+    CONCLAVE_CO_TRY(co_await parts_.security->revoke(name));
+    co_return co_await duties_.let_go(std::move(request));
+  }
+  auto done = co_await duties_.let_go(std::move(request));
+  if (done && !name.empty()) done = co_await parts_.security->revoke(name);
+  co_return done;
+}
+
+/// What an agent asks of the leader. A leader that is none any more answers with another address,
+/// which is an error here: the agent asks again.
+Task<Result<std::string>> Membership::pass_on(api::RpcMethod method, std::string leader,
+                                              std::string body) {
+  auto answer = co_await parts_.rpc.call(leader, method, std::move(body), membership_call_timeout);
+  if (!answer) co_return answer;
+  const auto reply = api::decode_record<LeaderReply>(*answer);
+  if (reply && !reply->leader_address.empty()) {
+    co_return fail_without_leader();
+  }
+  co_return answer;
+}
+
+std::vector<api::Member> Membership::members() {
+  std::vector<api::Member> members;
+  const ReadSnapshot snapshot = parts_.reader.open();
+  visit_members(snapshot.rows(), [&](const api::Member& member) {
+    members.push_back(member);
+    const auto is_reached = cluster_join_.reaches_without_leader(member.id);
+    if (is_reached) show_reachability(members.back(), *is_reached);
+    return true;
+  });
+  return members;
+}
+
+bool Membership::is_only_voter() const {
+  const raft::Configuration configuration = parts_.raft.configuration();
+  std::size_t others = 0;
+  for (const raft::Server& server : configuration.servers) {
+    const bool other = server.id.value != parts_.card().node.id;
+    if (other && server.suffrage == raft::Suffrage::voter) ++others;
+  }
+  return others == 0;
+}
+
+Task<Result<void>> Membership::leave_on_main() {
+  cluster_join_.pause();
+  const NodeInfo& card = parts_.card();
+  const bool belongs = !card.server || !parts_.raft.configuration().servers.empty();
+  // The last one stops, and is what it was when it starts again.
+  const bool stays = card.server && is_only_voter();
+  Result<void> done;
+  if (belongs) {
+    LeaveRequest request{.name = card.node.node, .id = card.node.id};
+    done = co_await at_leader(std::move(request));
+  }
+  if (done && belongs && !stays && !parts_.options.left_path.empty()) {
+    done = write_file_atomically(parts_.options.left_path, "left\n");
+  }
+  if (!done) cluster_join_.resume();
+  co_return done;
+}
+
+/// A leader hands over before it goes; the next attempt then finds its successor.
+Task<Result<void>> Membership::leave_as_leader(LeaveRequest request) {
+  if (is_only_voter()) co_return co_await duties_.let_go(std::move(request));
+  log_info("server", "transferring leadership before leaving");
+  CONCLAVE_CO_TRY(co_await duties_.transfer_leadership({}));
+  co_return fail_without_leader();
+}
+
+Task<Result<void>> Membership::at_leader(LeaveRequest request, CancelToken cancellation) {
+  const LeaderRetry forced_leave{.cancellation = std::move(cancellation)};
+  const LeaderRetry own_leave{.patience = leave_max, .is_idempotent = true};
+  co_return co_await call_leader(
+      parts_.jobs, parts_.replica, request.forced ? forced_leave : own_leave,
+      [&] { return request.forced ? let_go(request) : leave_as_leader(request); },
+      [&](std::string leader, Nanos) { return send_leave(std::move(leader), request); });
+}
+
+/// Follows redirects, because a server that has been removed does not learn of a new leader.
+Task<Result<void>> Membership::send_leave(std::string address, LeaveRequest request) {
+  for (int hop = 0; hop < leave_hops_max; ++hop) {
+    CONCLAVE_CO_TRY_ASSIGN(
+        const auto reply,
+        co_await api::ask(parts_.rpc, address, leave_rpc, request, 2 * membership_call_timeout));
+    if (reply.leader_address.empty()) co_return Result<void>();
+    address = reply.leader_address;
+  }
+  co_return fail_without_leader();
+}
+
+}  // namespace conclave::daemon

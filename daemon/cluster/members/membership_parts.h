@@ -1,0 +1,43 @@
+#pragma once
+
+/// What the parts of Membership share. Main thread.
+
+#include "api/rpc/rpc.h"
+#include "base/jobs/runner.h"
+#include "base/net/refused_nodes.h"
+#include "base/run/clock.h"
+#include "base/run/loop.h"
+#include "base/run/stall_meter.h"
+#include "daemon/cluster/members/node_names.h"
+#include "daemon/cluster/members/options.h"
+#include "daemon/cluster/members/raft_control.h"
+#include "daemon/cluster/members/security_port.h"
+#include "daemon/core/replica/replica.h"
+#include "daemon/core/store/store.h"
+
+namespace conclave::daemon {
+
+struct MembershipParts {
+  JobRunner& jobs;
+  api::Rpc& rpc;
+  Replica& replica;
+  RaftControl& raft;
+  Reader& reader;
+  MembershipOptions options;
+  MembershipCallbacks callbacks;
+  Loop& main = jobs.loop();
+  const Clock& clock = jobs.clock();
+  NodeNames names{reader};
+  RefusedNodes refused = {};  ///< Those that this server has refused, and this server if it was.
+  SecurityPort* security = nullptr;  ///< Set before Membership::start().
+  bool wants_in = false;  ///< An operator has asked this server to join, and it has not yet.
+
+  const NodeInfo& card() const { return options.card; }
+  /// The time for agents' leases. It stands still while the main loop does.
+  Nanos lease_time() const { return StallMeter::of(main).without_stalls(clock.boot_now()); }
+};
+
+/// One call to another node, or the error with the address before it.
+inline constexpr Nanos membership_call_timeout = std::chrono::seconds(10);
+
+}  // namespace conclave::daemon

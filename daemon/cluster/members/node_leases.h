@@ -1,0 +1,112 @@
+#pragma once
+
+/// Which agents are alive, as the leader knows it: each renews a lease at its server, and the
+/// servers pass that on (lease_passing.h). In memory, and empty at the start of each leadership: a
+/// new leader gives every lease a full period. Pure: the time is a parameter, and never goes back.
+///
+/// One lease is in force for all agents. *Invariant:* it is at least as long as any lease that an
+/// agent was told and may still rely on, whichever leader has granted that.
+
+#include <cstdint>
+#include <list>
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "base/core/duration.h"
+#include "base/core/failure_guard.h"
+#include "daemon/cluster/members/leases/lease_rule.h"
+
+namespace conclave::daemon {
+
+struct LeaseOptions {
+  /// An agent that was silent for this long has failed; it renews four times in that time.
+  Nanos ttl{default_node_lease};
+  bool is_fixed = false;  ///< The operator has set `ttl`, so this server grants no other lease.
+  FleetSizes sizes{};
+  /// The end of a lease also releases the node's locks. A small cluster must not wait for that, and
+  /// a fleet must not lose them all to a short network failure.
+  FailureGuard::Options guard{.watched_min = 50, .hold_max = std::chrono::minutes(15)};
+};
+
+enum class Lease : std::uint8_t {
+  unknown,  ///< Nothing is known (yet): the node stays what it is.
+  valid,
+  ended,
+};
+
+class NodeLeases {
+ public:
+  explicit NodeLeases(LeaseOptions options) : options_(options), in_force_(options.ttl) {}
+  NodeLeases(const NodeLeases&) = delete;
+  NodeLeases& operator=(const NodeLeases&) = delete;
+
+  /// This server begins to lead.
+  void begin(Nanos now);
+  void renew(std::string_view id, Nanos now);
+
+  struct Fleet {
+    std::size_t live_agents = 0;
+    std::size_t members = 0;  ///< All rows of the member table, whatever their status.
+    std::uint64_t feature_level = 0;
+  };
+  /// Begins a round: sets the lease in force, and finds the renewals that are overdue.
+  void advance(Fleet fleet, Nanos now);
+  Nanos in_force() const { return in_force_; }
+  /// The lease that servers may tell agents for the next lease_grant_validity; zero = none.
+  Nanos grant(Nanos now);
+  /// Records a grant, also one of another leader: this server honours it whenever it leads.
+  void promise(Nanos lease, Nanos now);
+
+  /// Once in a round. Of the `alive` agents in the member table, `doubtful` has at least those that
+  /// are not timely. Tells whether the guard holds the leases from now on.
+  struct Guard {
+    bool holds = false;
+    bool changed = false;
+    std::size_t late = 0;
+    std::size_t of = 0;
+  };
+  Guard look(std::span<const std::string_view> doubtful, std::size_t alive, Nanos now);
+  /// The number of late agents whose lease the guard holds.
+  std::size_t held() const { return held_; }
+  Lease lease_of(std::string_view id, Nanos now) const;
+  /// Not heard for longer than an agent that lives is silent, whatever the guard holds.
+  bool is_late(std::string_view id, Nanos now) const;
+  /// The agent has renewed in this term, and advance() has not found it late since.
+  bool is_timely(std::string_view id) const;
+  /// The agents for which is_timely() has changed since the last call.
+  std::vector<std::string> take_changed_ids() { return std::exchange(changed_ids_, {}); }
+
+ private:
+  struct Renewal {
+    std::string id;
+    Nanos at{};
+    bool is_late = false;
+  };
+  using Renewals = std::list<Renewal>;  ///< The oldest comes first.
+
+  const Renewal* find(std::string_view id) const;
+  bool is_first_period(Nanos now) const;
+  void expire(Nanos now);
+
+  const LeaseOptions options_;
+  Nanos in_force_;
+  Nanos granted_{};
+  std::map<Nanos, Nanos> promises_;  ///< By lease: until when agents may rely on it.
+  Nanos began_{};
+  bool is_first_round_ = true;
+  bool has_first_period_ended_ = false;
+  Renewals timely_;
+  Renewals late_;  ///< A lease that has ended is forgotten.
+  std::unordered_map<std::string_view, Renewals::iterator> by_id_;  ///< Keys point into the lists.
+  std::vector<std::string> changed_ids_;
+  FailureGuard guard_{options_.guard};
+  Nanos tripped_since_{};
+  std::size_t held_ = 0;
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,26 @@
+#pragma once
+
+/// The rule for every change that takes a server's vote, whether an operator, a leaving server, a
+/// joining one or autopilot asks for it: a majority of the remaining voters must be alive.
+///
+/// A voter is alive if it stores an entry that the leader appends for this purpose. Heartbeats are
+/// no proof, because a server with a hung disk answers them. Main thread of the leader.
+
+#include <vector>
+
+#include "base/core/result.h"
+#include "daemon/cluster/members/membership_parts.h"
+#include "raft/core/membership.h"
+
+namespace conclave::daemon {
+
+/// The voters of a configuration after a change, if that change takes a vote; otherwise none. Pure.
+std::vector<raft::NodeId> remaining_voters(const raft::Configuration& configuration,
+                                           const std::vector<raft::MembershipChange>& changes);
+
+/// Fails, and names the voters that are not alive, if `changes` would break the rule. It takes one
+/// commit, and up to three more seconds while a needed voter responds but lacks that entry.
+Task<Result<void>> check_living_majority(MembershipParts* parts,
+                                         std::vector<raft::MembershipChange> changes);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,284 @@
+#pragma once
+
+/// What nodes say to each other about membership: the requests and replies of RpcMethod introduce,
+/// join, leave, bootstrap, renew_node, pass_leases and list_members (api/rpc/rpc.h). Records;
+/// fields are only ever added. Pure.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/model/catalog.h"
+#include "api/model/field.h"
+#include "api/model/member.h"
+#include "api/rpc/call.h"
+#include "base/core/duration.h"
+#include "base/core/uuid.h"
+#include "daemon/cluster/members/history/uptime.h"
+
+namespace conclave::daemon {
+
+/// A node as it presents itself.
+struct NodeInfo {
+  api::Node node;  ///< As its agent registers it: id, name, address, datacenter, tags, meta.
+  bool server = true;
+  std::int64_t serf_port = 8301;
+  std::int64_t server_port = 8300;
+  std::string build;        ///< Tag "build": "<version>:<revision>".
+  std::string rpc_address;  ///< "ip:port" at which it answers calls.
+  api::Bytes incarnation;   ///< 16 bytes; of a server's data directory.
+  api::Bytes cluster_id;    ///< 16 bytes; empty: it has no log yet.
+  std::uint64_t recovery_epoch = 0;
+  std::uint64_t expect = 0;  ///< bootstrap_expect.
+  bool bootstrap = false;
+  api::Bytes accepted;  ///< Cluster id of the first configuration that it has accepted.
+
+  bool is_initialised() const { return !cluster_id.data.empty(); }
+  friend bool operator==(const NodeInfo&, const NodeInfo&) = default;
+  static constexpr auto fields() {
+    using api::field;
+    using C = NodeInfo;
+    return api::FieldTable{field(1, "Node", &C::node),
+                           field(2, "Server", &C::server),
+                           field(3, "SerfPort", &C::serf_port),
+                           field(4, "ServerPort", &C::server_port),
+                           field(5, "Build", &C::build),
+                           field(6, "RpcAddress", &C::rpc_address),
+                           field(7, "Incarnation", &C::incarnation),
+                           field(8, "ClusterID", &C::cluster_id),
+                           field(9, "RecoveryEpoch", &C::recovery_epoch),
+                           field(10, "Expect", &C::expect),
+                           field(11, "Bootstrap", &C::bootstrap),
+                           field(12, "Accepted", &C::accepted)};
+  }
+};
+
+/// The members of ClusterHistory (history/rule.h) that an Introduction lacks.
+struct HistoryReport {
+  std::uint64_t stage = 0;
+  std::uint64_t voters = 0;
+  Uptime uptime = {};
+
+  static constexpr auto fields() {
+    using api::field;
+    using H = HistoryReport;
+    return api::FieldTable{field(1, "Stage", &H::stage), field(2, "Voters", &H::voters),
+                           field(3, "Uptime", &H::uptime)};
+  }
+};
+
+/// Request and reply of introduce: whoever knows servers tells the other.
+struct Introduction {
+  NodeInfo card;
+  std::string leader_address;        ///< "" = none known.
+  std::vector<std::string> servers;  ///< RPC addresses of the servers known, at most servers_max.
+  bool lists_you_alive = false;      ///< Reply: the member table here has the caller alive.
+  /// Only in the reply to an inquiry (history/lookout.h). Releases up to 0.4.0 cannot read it, and
+  /// make no inquiries.
+  std::optional<HistoryReport> history = {};
+
+  static constexpr std::size_t servers_max = 64;
+  static constexpr auto fields() {
+    using api::field;
+    using I = Introduction;
+    return api::FieldTable{
+        field(1, "Card", &I::card), field(2, "LeaderAddress", &I::leader_address),
+        field(3, "Servers", &I::servers), field(4, "ListsYouAlive", &I::lists_you_alive),
+        field(5, "History", &I::history)};
+  }
+};
+
+/// "Here I am", to the leader. Of a member: every time it finds a new leader. Of others: let me in.
+struct JoinRequest {
+  NodeInfo card;
+  /// Set by a join list, `conclave join` or a first start. Without it, the leader refuses a server
+  /// that an operator has removed.
+  bool wants_in = false;
+  /// Of an agent, which speaks to one server: that one passes it on to the leader.
+  bool relay = false;
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Card", &JoinRequest::card),
+                           api::field(2, "WantsIn", &JoinRequest::wants_in),
+                           api::field(3, "Relay", &JoinRequest::relay)};
+  }
+};
+
+/// This node goes; or, `forced`, somebody wants another one gone.
+struct LeaveRequest {
+  std::string name;
+  std::string id;  ///< "" when forced.
+  bool forced = false;
+  bool prune = false;  ///< Forced: no trace of it stays in the member table.
+  bool relay = false;  ///< As in JoinRequest.
+  /// Forced, from an agent: secret of whoever asked it to; "" = none.
+  std::string token{};
+  /// Set by the leader, and not sent: the node's certificates are about to be revoked.
+  bool shuts_out = false;
+
+  static constexpr auto fields() {
+    using api::field;
+    using L = LeaveRequest;
+    return api::FieldTable{field(1, "Name", &L::name),     field(2, "ID", &L::id),
+                           field(3, "Forced", &L::forced), field(4, "Prune", &L::prune),
+                           field(5, "Relay", &L::relay),   field(6, "Token", &L::token)};
+  }
+};
+
+/// Reply of join and leave: done, or go to the leader at that address.
+struct LeaderReply {
+  std::string leader_address;  ///< "" = done.
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "LeaderAddress", &LeaderReply::leader_address)};
+  }
+};
+
+/// "I live", of an agent to its server, several times in a lease.
+struct LeaseRenewal {
+  std::string id;
+  std::string name;
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "ID", &LeaseRenewal::id),
+                           api::field(2, "Name", &LeaseRenewal::name)};
+  }
+};
+
+struct LeaseReply {
+  bool listed = false;        ///< The member table here has the node, and it has not left.
+  bool passed_on = false;     ///< What agents say here reaches the leader.
+  std::uint64_t members = 0;  ///< How many the member table has.
+  /// NodeSecurity::number as it is now. Only for nodes that have made themselves known by
+  /// RpcMethod::tell_security: earlier versions cannot read it.
+  std::uint64_t security = 0;
+  /// The agent's lease and the time until its next renewal; zero = the agent follows its own
+  /// setting. Releases before 0.4.0 cannot read these fields, and are not sent them.
+  Nanos lease{};
+  Nanos renew_in{};
+  std::uint64_t restored_at = 0;    ///< LastRestore::revision; like the two before it.
+  std::uint64_t configured_at = 0;  ///< Log index of the last change of the servers; likewise.
+
+  static constexpr auto fields() {
+    using api::field;
+    using L = LeaseReply;
+    return api::FieldTable{field(1, "Listed", &L::listed),
+                           field(2, "PassedOn", &L::passed_on),
+                           field(3, "Members", &L::members),
+                           field(4, "Security", &L::security),
+                           field(5, "Lease", &L::lease),
+                           field(6, "RenewIn", &L::renew_in),
+                           field(7, "RestoredAt", &L::restored_at),
+                           field(8, "ConfiguredAt", &L::configured_at)};
+  }
+};
+
+/// "These live", of a server to the leader, once a second at most.
+struct LeasePass {
+  std::vector<std::string> ids;
+
+  static constexpr auto fields() { return api::FieldTable{api::field(1, "IDs", &LeasePass::ids)}; }
+};
+
+/// The leader's reply to a LeasePass. Releases before 0.4.0 send it empty, and do not read it.
+struct LeaseGrant {
+  Nanos lease{};  ///< The lease that the server may tell its agents; zero = none.
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Lease", &LeaseGrant::lease)};
+  }
+};
+
+/// Reply of list_members; the request is empty.
+struct MemberList {
+  std::vector<api::Member> members;
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Members", &MemberList::members)};
+  }
+};
+
+/// One server of a first configuration.
+struct FirstMember {
+  std::string id;
+  std::string name;
+  api::Bytes incarnation;
+  std::string address;  ///< "ip:port" of RPC.
+
+  friend bool operator==(const FirstMember&, const FirstMember&) = default;
+  static constexpr auto fields() {
+    using api::field;
+    using M = FirstMember;
+    return api::FieldTable{field(1, "ID", &M::id), field(2, "Name", &M::name),
+                           field(3, "Incarnation", &M::incarnation),
+                           field(4, "Address", &M::address)};
+  }
+};
+
+/// "Let us be a cluster": a cluster id and exactly these members, ascending by id; the first one
+/// proposes.
+struct BootstrapProposal {
+  api::Bytes cluster_id;
+  std::string datacenter;
+  std::vector<FirstMember> members;
+
+  friend bool operator==(const BootstrapProposal&, const BootstrapProposal&) = default;
+  static constexpr auto fields() {
+    using api::field;
+    using P = BootstrapProposal;
+    return api::FieldTable{field(1, "ClusterID", &P::cluster_id),
+                           field(2, "Datacenter", &P::datacenter),
+                           field(3, "Members", &P::members)};
+  }
+};
+
+/// Accept this one; or, `commit`, all have accepted it: write your log. The reply is empty, a
+/// refusal is an error.
+struct BootstrapRequest {
+  BootstrapProposal proposal;
+  bool commit = false;
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Proposal", &BootstrapRequest::proposal),
+                           api::field(2, "Commit", &BootstrapRequest::commit)};
+  }
+};
+
+/// 16 bytes of an id as records carry them, and back; zeros for anything that has not 16 bytes.
+api::Bytes id_bytes(const UuidBytes& id);
+UuidBytes id_from(const api::Bytes& bytes);
+/// As people read it: "" for none.
+std::string id_text(const api::Bytes& bytes);
+
+/// Two nodes tell each other who they are and which servers they know.
+inline constexpr api::RpcCall<Introduction, Introduction> introduce_rpc{
+    api::RpcMethod::introduce, api::RpcCaller::any_node, std::chrono::seconds(3)};
+/// A server relays the body of a join or a leave to the leader undecoded, so that the fields of a
+/// newer release arrive.
+inline constexpr api::RpcCall<JoinRequest, LeaderReply> join_rpc{
+    api::RpcMethod::join, api::RpcCaller::any_node, std::chrono::seconds(15)};
+inline constexpr api::RpcCall<LeaveRequest, LeaderReply> leave_rpc{
+    api::RpcMethod::leave, api::RpcCaller::any_node, std::chrono::seconds(15)};
+/// A server proposes or commits the first configuration.
+inline constexpr api::RpcCall<BootstrapRequest, void> bootstrap_rpc{
+    api::RpcMethod::bootstrap, api::RpcCaller::server, std::chrono::seconds(15)};
+/// An agent tells its server that it is alive.
+inline constexpr api::RpcCall<LeaseRenewal, LeaseReply> renew_node_rpc{
+    api::RpcMethod::renew_node, api::RpcCaller::any_node, std::chrono::seconds(3)};
+/// A server tells the leader which agents are alive.
+inline constexpr api::RpcCall<LeasePass, LeaseGrant> pass_leases_rpc{
+    api::RpcMethod::pass_leases, api::RpcCaller::server, std::chrono::seconds(2)};
+inline constexpr api::RpcCall<api::NoRequest, MemberList> list_members_rpc{
+    api::RpcMethod::list_members, api::RpcCaller::any_node, std::chrono::seconds(10)};
+/// A follower passes an operator's request on to the leader. The request is the server's node id.
+/// The timeout is longer than the leader's own wait for a quorum.
+inline constexpr api::RpcCall<std::string, void> remove_server_rpc{
+    api::RpcMethod::remove_server, api::RpcCaller::server, std::chrono::seconds(35)};
+/// The leader asks a server for its feature level before adding it. From level 10 on, an older
+/// server cannot read the leader's messages, so no log entry would tell it to upgrade. The reply is
+/// supported_feature_level, in decimal.
+inline constexpr api::RpcCall<api::NoRequest, std::string> ask_supported_level_rpc{
+    api::RpcMethod::ask_supported_level, api::RpcCaller::server, std::chrono::seconds(1)};
+
+}  // namespace conclave::daemon

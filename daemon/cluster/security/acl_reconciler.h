@@ -1,0 +1,61 @@
+#pragma once
+
+/// The leader's periodic ACL work. It ensures that every server supports access control and has the
+/// seal's keys, creates the built-in objects and the initial management token, and removes expired
+/// tokens. A cluster that is being secured (api/model/security.h) also needs the seal for its CA
+/// key. Main thread.
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "api/model/acl.h"
+#include "api/model/field.h"
+#include "api/model/security.h"
+#include "api/rpc/rpc.h"
+#include "base/core/result.h"
+#include "base/net/repeats.h"
+#include "daemon/cluster/members/membership_parts.h"
+#include "daemon/cluster/security/node_tokens.h"
+#include "daemon/core/command/command.h"
+
+namespace conclave::daemon {
+
+class AclReconciler {
+ public:
+  explicit AclReconciler(MembershipParts& parts) : parts_(parts), node_tokens_(parts) {}
+
+  void begin_term();
+  Task<JobResult> reconcile(JobRun run);
+  /// Establishes the preconditions of a security step. An error says what blocks the step.
+  Task<Result<void>> prepare(api::SecurityStep step);
+  NodeTokens& node_tokens() { return node_tokens_; }
+  /// Handles the leader's seal exchange: adopts its keys and replies with all local keys.
+  Task<Result<std::string>> on_exchange(api::RpcPeer peer, std::string body);
+
+ private:
+  /// Whether access control is on, or the cluster has a CA.
+  bool uses_access_control();
+  /// From release_0_3_level on, every server needs the seal's keys: it may seal the secret of a
+  /// link, a mirror or a backup at any time, and that secret must outlive it.
+  bool is_needed();
+  /// Fails if a server does not respond or does not support access control.
+  Task<Result<void>> share_keys();
+  Task<Result<void>> raise_level();
+  Task<Result<void>> take_over_consul_records();
+  Task<Result<void>> write_what_is_missing();
+  Task<Result<void>> remove_expired();
+  Task<Result<void>> remove_orphans();
+  Task<Result<void>> write(WriteAcl body);
+  void log_failure(const std::string& what, const Error& error);
+
+  MembershipParts& parts_;
+  NodeTokens node_tokens_;
+  /// The seal keys that each server is known to have, by server id. Reset when leadership changes.
+  std::map<std::string, std::vector<std::string>> server_keys_;
+  bool may_have_orphans_ = false;
+  Repeats logged_;
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,41 @@
+#pragma once
+
+/// Keeps the files of the admin token (api/acl/admin_token.h) equal to the state. Main thread.
+///
+/// The admin token may be a cluster's only management token, so the leader replaces a secret
+/// whose seal key is lost, as after a rebuild from a backup.
+
+#include <optional>
+#include <string>
+
+#include "api/acl/admin_token.h"
+#include "base/jobs/runner.h"
+#include "base/run/seal.h"
+#include "daemon/cluster/members/membership_parts.h"
+
+namespace conclave::daemon {
+
+class AdminTokenKeeper {
+ public:
+  AdminTokenKeeper(MembershipParts& parts, std::string data_dir, std::string endpoint_json);
+
+  /// Rewrites api::admin_endpoint_file at once: `cluster secure` needs it for its next step.
+  void set_endpoint(std::string json);
+
+ private:
+  std::optional<api::AclToken> stored_token() const;
+  Seal& seal() const { return *parts_.options.access.seal; }
+  Result<void> update_files();
+  Result<void> put_file(std::string_view name, const std::string& text, std::string& written) const;
+  Task<JobResult> repair();
+
+  MembershipParts& parts_;
+  const std::string data_dir_;
+  std::string endpoint_json_;
+  std::string written_secret_;
+  std::string written_endpoint_;
+  bool may_have_files_ = true;
+  Nanos term_began_at_{};  ///< Boot time.
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,56 @@
+#pragma once
+
+/// The ACL tokens that a cluster issues to its nodes while it is being secured
+/// (api/model/security.h), so that agents can keep syncing the catalog. Each token covers one node
+/// and the services that it had before tokens became mandatory. Main thread of the leader.
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "api/model/acl.h"
+#include "base/core/result.h"
+#include "daemon/cluster/members/membership_parts.h"
+#include "daemon/core/command/command.h"
+#include "daemon/core/tables/acl.h"
+
+namespace conclave::daemon {
+
+class NodeTokens {
+ public:
+  static constexpr Nanos sweep_period = std::chrono::seconds(5);
+
+  explicit NodeTokens(MembershipParts& parts) : parts_(parts) {}
+
+  /// Returns the secret of the node's token, creating the token if needed. Needs the seal's keys.
+  Task<Result<std::string>> secret_of(std::string node);
+  /// Deletes the node's token, if it has one.
+  Task<Result<void>> remove(std::string node);
+  /// Makes the secret of the node's token useless. A token with further permissions stays without
+  /// a secret for as long as the node may return, and then expires. Any other is deleted.
+  Task<Result<void>> end(std::string node);
+  /// Ends the tokens of nodes that are no members, now and at the previous call. So a quick restart
+  /// keeps its token. This looks only at the state, so it covers every way of leaving.
+  Task<JobResult> end_departed();
+  /// Whether the node has a token. False if a restore left the token without a secret.
+  bool has(const std::string& node) const;
+  /// nullopt: the node has no token, or this server cannot open its secret.
+  std::optional<std::string> known_secret(const std::string& node) const;
+  /// Gives every node token a new secret. Each node receives it in its next SecurityReply.
+  Task<Result<void>> replace_secrets();
+  /// Adds the services registered since the tokens were created. This is the last update before
+  /// SecurityStep::closed.
+  Task<Result<void>> complete();
+
+ private:
+  Task<Result<void>> end_all(std::vector<api::AclToken> tokens);
+  /// Returns false if a concurrent write won; the caller should read again and retry.
+  Task<Result<bool>> write(std::vector<api::AclObject> tokens,
+                           std::vector<AclRemoval> removed = {});
+
+  MembershipParts& parts_;
+  std::set<std::string> departed_;  ///< Accessors that the previous end_departed() has found.
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,426 @@
+#include "daemon/cluster/security/security_controller.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "api/model/security_step.h"
+#include "base/core/text.h"
+#include "base/core/utc.h"
+#include "base/run/log.h"
+#include "base/run/run_on.h"
+#include "daemon/cluster/members/dead_servers.h"
+#include "daemon/cluster/members/reconcile.h"
+#include "daemon/cluster/security/certification.h"
+#include "daemon/cluster/security/rotation.h"
+#include "daemon/core/replica/call_leader.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/tables/members.h"
+#include "daemon/core/tables/single_rows.h"
+
+namespace conclave::daemon {
+namespace {
+
+using Status = api::MemberStatus;
+
+/// A node that has not renewed its lease here for this long has moved to another server.
+constexpr Nanos forget_after = std::chrono::minutes(2);
+constexpr Nanos cleaning_period = std::chrono::seconds(10);
+/// Maximum polling interval, even for a node that has nothing to renew.
+constexpr Nanos ask_again_max = std::chrono::hours(1);
+constexpr Nanos ask_again_min = std::chrono::milliseconds(100);
+constexpr Nanos certificate_ttl_min = std::chrono::seconds(5);
+/// Maximum number of tracked nodes, well above the number of agents on one server.
+constexpr std::size_t heard_max = 131'072;
+constexpr std::size_t nodes_named_max = 10;
+
+bool needs_token(api::SecurityStep step) { return step >= api::SecurityStep::known; }
+
+/// Whether `to` is exactly one step above or below `from`.
+bool is_next(api::SecurityStep from, api::SecurityStep to) {
+  const int difference = static_cast<int>(to) - static_cast<int>(from);
+  return difference == 1 || difference == -1;
+}
+
+Result<api::SecurityStep> read_step(const std::string& text) {
+  const auto step = api::parse_step(text);
+  if (step) return *step;
+  return refuse(fmt::format("\"{}\" is not a security step: expected one of {}", text,
+                            fmt::join(api::security_step_names, ", ")));
+}
+
+/// Explains why the cluster cannot move to step `next` yet; "" if it can. Nodes already at `next`
+/// do not block it: when stepping back, they are the nodes that never reached the current step.
+std::string lag_of(const api::SecurityReport& report, api::SecurityStep next) {
+  std::vector<std::string> behind;
+  std::size_t count = 0;
+  for (const api::NodeSecurityReport& node : report.nodes) {
+    const bool is_ready = node.step == report.step || node.step == api::step_text(next);
+    if (node.status != api::status_text(Status::alive) || is_ready) continue;
+    if (++count > nodes_named_max) continue;
+    std::string why = node.problem;
+    if (why.empty()) why = node.step.empty() ? "older version, or no report received yet" : "";
+    behind.push_back(why.empty() ? fmt::format("{} (at step {})", node.name, node.step)
+                                 : fmt::format("{} ({})", node.name, why));
+  }
+  if (count == 0) return {};
+  return fmt::format("{} of {} nodes have not reached step {}: {}{}", count, report.nodes.size(),
+                     report.step, fmt::join(behind, ", "), count > behind.size() ? ", ..." : "");
+}
+
+}  // namespace
+
+template <class T>
+Task<T> SecurityController::on_main(Task<T> task) {
+  if (parts_.main.is_here()) co_return co_await std::move(task);
+  co_return co_await run_on(parts_.main, std::move(task));
+}
+
+api::ClusterSecurity SecurityController::read() {
+  return read_security(parts_.reader.open().rows()).value_or(api::ClusterSecurity{});
+}
+
+// --- nodes
+
+JobResult SecurityController::refresh() {
+  number_ = read().modify_index;
+  // A certificate contains the member's recorded address, which may change after it is issued.
+  const auto own = find_member(parts_.reader.open().rows(), parts_.card().node.node);
+  const bool has_moved = own && std::exchange(own_address_, own->address) != own->address;
+  // A server that was out of the cluster for a while needs a new token.
+  const bool has_returned = own && std::exchange(own_since_, own->since) != own->since;
+  if (parts_.callbacks.security_news) {
+    parts_.callbacks.security_news(has_moved || has_returned ? 0 : number_);
+  }
+  const Nanos now = parts_.clock.boot_now();
+  if (const auto self = heard_.find(parts_.card().node.id); self != heard_.end()) {
+    self->second.at = now;
+  }
+  if (now < next_cleaning_) return {};
+  next_cleaning_ = now + cleaning_period;
+  const std::string key = parts_.raft.is_leader() ? read().sealed_key.data : "";
+  if (!key.empty() && !parts_.options.access.seal->reveal(key) && logged_.is_new("seal.key", now)) {
+    log_error("server", "seal.key cannot decrypt the CA key: restore that file from a backup");
+  }
+  std::erase_if(heard_, [&](const auto& entry) { return now - entry.second.at > forget_after; });
+  return {};
+}
+
+std::uint64_t SecurityController::version_for(const std::string& id) {
+  const auto at = heard_.find(id);
+  if (at == heard_.end()) return 0;
+  at->second.at = parts_.clock.boot_now();
+  return number_;
+}
+
+void SecurityController::note(const SecurityCall& call) {
+  if (heard_.size() >= heard_max && !heard_.contains(call.id)) return;
+  const auto facts = read_certificate(call.certificate);
+  heard_[call.id] = {.status = {.id = call.id,
+                                .step = call.step,
+                                .version = call.version,
+                                .problem = call.problem,
+                                .certificate_ends = facts ? facts->until : Nanos{}},
+                     .at = parts_.clock.boot_now()};
+  if (facts && facts->node && read().rotated_at != 0) {
+    heard_[call.id].status.certificate_revision = facts->node->revision;
+  }
+}
+
+Result<SecurityReply> SecurityController::answer(const SecurityCall& call) {
+  SecurityReply reply{.ask_again = ask_again_max};
+  const ReadSnapshot snapshot = parts_.reader.open();
+  auto security = read_security(snapshot.rows());
+  if (!security) return reply;
+  const auto member = find_member(snapshot.rows(), call.name);
+  // A server that was removed as dead needs a valid certificate to return.
+  const bool is_member =
+      member && member->id == call.id &&
+      (static_cast<Status>(member->status) != Status::left || is_removed_as_dead(*member));
+  if (!is_member) {
+    return fail(ErrorCode::denied,
+                member && member->id != call.id
+                    ? fmt::format("the name {} belongs to node {}", call.name, member->id)
+                    : fmt::format("{} is not a member of this cluster yet", call.name));
+  }
+  reply.security = {.number = security->modify_index,
+                    .step = security->step,
+                    .revoked = security->revoked,
+                    .token = {}};
+  for (api::RevokedNode& one : reply.security.revoked) one.until = Nanos{};
+  if (security->ca_bundle.empty()) return reply;
+  const Nanos now = parts_.clock.wall_now();
+  CONCLAVE_TRY(bridge_expired_ca(*security, now));
+  reply.ca_bundle = security->ca_bundle;
+  CONCLAVE_TRY_ASSIGN(
+      reply.certificate,
+      certify({.member = *member,
+               .domain = parts_.options.domain,
+               .public_key = call.public_key,
+               .revision = stored_revision(snapshot.rows()),
+               .more = parts_.options.certifies_agents ? call.more : CertificateNames{}},
+              call.certificate, *security, *parts_.options.access.seal, now));
+  const Nanos due =
+      renewal_due(reply.certificate.empty() ? call.certificate : reply.certificate, *security, now);
+  reply.ask_again = std::clamp(due, ask_again_min, ask_again_max);
+  // Have the node call back soon, because a rotation waits for it to show the new certificate.
+  if (security->rotated_at != 0 && !reply.certificate.empty()) reply.ask_again = ask_again_min;
+  return reply;
+}
+
+/// Only the leader creates tokens, and a node must not reach step `known` without its token.
+Task<Result<SecurityReply>> SecurityController::tell(SecurityCall call) {
+  note(call);
+  auto reply = answer(call);
+  if (!reply || !needs_token(reply->security.step)) co_return reply;
+  // Send the secret in every reply, because it may have been replaced since the node got it.
+  if (auto secret = access_.node_tokens().known_secret(call.name)) {
+    reply->security.token = std::move(*secret);
+    co_return reply;
+  }
+  // A node that was removed and has rejoined may still hold a token that was deleted.
+  if (call.has_token && access_.node_tokens().has(call.name)) co_return reply;
+  auto complete = co_await call_leader(
+      parts_.jobs, parts_.replica, {.patience = {}}, [&] { return with_token(*reply, call.name); },
+      [&](std::string leader, Nanos) {
+        return api::ask(parts_.rpc, std::move(leader), pass_security_rpc, call);
+      });
+  if (complete || parts_.raft.is_leader()) co_return complete;
+  // Return the certificate without waiting, since it does not depend on a leader.
+  reply->security = {};
+  reply->ask_again = std::chrono::seconds(1);
+  co_return reply;
+}
+
+Task<Result<SecurityReply>> SecurityController::with_token(SecurityReply reply, std::string node) {
+  CONCLAVE_CO_TRY_ASSIGN(reply.security.token,
+                         co_await access_.node_tokens().secret_of(std::move(node)));
+  co_return reply;
+}
+
+Task<Result<SecurityReply>> SecurityController::on_tell(api::RpcPeer peer, SecurityCall call) {
+  if (call.id != peer.node_id || call.name != peer.name) {
+    co_return fail(ErrorCode::denied, "a node may only request its own certificate");
+  }
+  // Servers have the CA key and never make this call, so reject a caller using a server's name.
+  const auto member = find_member(parts_.reader.open().rows(), call.name);
+  if (member && is_server(*member)) {
+    co_return fail(ErrorCode::denied, call.name + " is a server and issues its own certificate");
+  }
+  // The caller's connection may predate the revocation.
+  if (is_shut_out(read(), call.name, call.certificate, call.public_key)) {
+    co_return fail(ErrorCode::denied,
+                   fmt::format("the certificate of {} was revoked: start it with a join token "
+                               "(`conclave cluster join-token`)",
+                               call.name));
+  }
+  co_return co_await tell(std::move(call));
+}
+
+Task<Result<SecurityReply>> SecurityController::on_forwarded(SecurityCall call) {
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
+  co_return co_await tell(std::move(call));
+}
+
+// --- the leader
+
+Task<JobResult> SecurityController::ensure_ca() {
+  if (!read().ca_bundle.empty()) co_return JobResult();
+  const auto done = co_await create_ca();
+  co_return done ? done : fail("agents cannot get certificates yet", done.error());
+}
+
+Task<Result<void>> SecurityController::create_ca() {
+  if (auto done = co_await access_.prepare(api::SecurityStep::certified); !done) co_return done;
+  api::ClusterSecurity security = read();
+  if (!security.ca_bundle.empty()) co_return Result<void>();
+  auto made = add_ca(security, *parts_.options.access.seal, parts_.card().node.datacenter,
+                     parts_.clock.wall_now());
+  if (made) made = co_await write(std::move(security));
+  co_return made;
+}
+
+std::vector<NodeSecurityStatus> SecurityController::statuses() const {
+  const Nanos now = parts_.clock.boot_now();
+  std::vector<NodeSecurityStatus> all;
+  for (const auto& [id, heard] : heard_) {
+    all.push_back(heard.status);
+    all.back().silent_for = now - heard.at;
+  }
+  return all;
+}
+
+NodeSecurityStatuses SecurityController::on_list() { return {statuses()}; }
+
+/// Collects node statuses from all servers. The newest wins, since nodes move between servers.
+Task<std::map<std::string, NodeSecurityStatus>> SecurityController::ask_servers() {
+  std::vector<NodeSecurityStatus> all = statuses();
+  std::vector<raft::Server> others = parts_.raft.configuration().servers;
+  std::erase_if(others,
+                [&](const raft::Server& one) { return one.id.value == parts_.card().node.id; });
+  auto lists = co_await api::ask_all(parts_.main, "security", others, [this](const auto& server) {
+    return api::ask(parts_.rpc, server.address, list_security_rpc, {});
+  });
+  for (auto& list : lists) {
+    if (list) std::ranges::move(list->nodes, std::back_inserter(all));
+  }
+  std::map<std::string, NodeSecurityStatus> latest;
+  for (NodeSecurityStatus& one : all) {
+    const auto at = latest.find(one.id);
+    if (at != latest.end() && at->second.silent_for <= one.silent_for) continue;
+    latest[one.id] = std::move(one);
+  }
+  co_return latest;
+}
+
+api::SecurityReport SecurityController::report_of(
+    const std::map<std::string, NodeSecurityStatus>& statuses) {
+  const ReadSnapshot snapshot = parts_.reader.open();
+  const auto security = read_security(snapshot.rows()).value_or(api::ClusterSecurity{});
+  api::SecurityReport report{.step = std::string(api::step_text(security.step)),
+                             .certificate_ttl = format_duration(security.certificate_ttl),
+                             .modify_index = security.modify_index};
+  if (security.rotation != api::RotationPhase::done)
+    report.rotation = phase_text(security.rotation);
+  visit_members(snapshot.rows(), [&](const api::Member& member) {
+    const auto status = static_cast<Status>(member.status);
+    if (status == Status::left) return true;
+    api::NodeSecurityReport node{.name = member.name,
+                                 .id = member.id,
+                                 .server = is_server(member),
+                                 .status = std::string(api::status_text(status))};
+    if (const auto at = statuses.find(member.id); at != statuses.end()) {
+      const NodeSecurityStatus& status = at->second;
+      node.step = api::step_text(status.step);
+      node.version = status.version;
+      if (status.problem.starts_with(sync_problem_prefix)) {
+        node.sync_problem = status.problem.substr(sync_problem_prefix.size());
+      } else {
+        node.problem = status.problem;
+      }
+      if (status.certificate_ends > Nanos{}) {
+        node.certificate_ends = format_utc(status.certificate_ends);
+      }
+    }
+    const auto heard = statuses.find(member.id);
+    const std::uint64_t certified =
+        heard == statuses.end() ? 0 : heard->second.certificate_revision;
+    if (status == Status::alive && certified < security.rotated_at) {
+      report.rotation_waits_for.push_back(member.name);
+    }
+    if (status == Status::alive && node.step != report.step) report.is_done = false;
+    report.nodes.push_back(std::move(node));
+    return true;
+  });
+  for (const api::JoinTokenRecord& record : security.join_tokens) {
+    report.join_tokens.push_back({.id = record.id,
+                                  .description = record.description,
+                                  .for_servers = record.for_servers,
+                                  .uses_left = record.uses_left,
+                                  .expires = format_utc(record.expires_at)});
+  }
+  for (const api::RevokedNode& one : security.revoked) report.revoked.push_back(one.node);
+  return report;
+}
+
+Task<Result<api::SecurityReport>> SecurityController::report_on_main() {
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
+  const auto statuses = co_await ask_servers();
+  co_return report_of(statuses);
+}
+
+Task<Result<void>> SecurityController::write(api::ClusterSecurity security) {
+  const Nanos now = parts_.clock.wall_now();
+  std::erase_if(security.revoked, [&](const api::RevokedNode& one) { return one.until <= now; });
+  std::erase_if(security.join_tokens,
+                [&](const api::JoinTokenRecord& one) { return one.expires_at <= now; });
+  CONCLAVE_CO_TRY_ASSIGN(const auto outcome,
+                         co_await parts_.replica.propose_as_leader(
+                             {.body = SetSecurity{std::move(security)}, .request_id = {}}));
+  if (!outcome.error.empty()) co_return fail(ErrorCode::failed, outcome.error);
+  if (!outcome.done) {
+    co_return fail(ErrorCode::unavailable,
+                   "the cluster's security settings were changed concurrently: try again");
+  }
+  number_ = outcome.revision;
+  co_return Result<void>();
+}
+
+Task<Result<void>> SecurityController::change_on_main(api::SecurityChange request) {
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
+  if (!request.rotation.empty()) {
+    if (request.step.empty() && request.certificate_ttl.empty())
+      co_return co_await rotate(request.rotation);
+    co_return refuse("Rotation cannot be changed together with other settings");
+  }
+  const api::ClusterSecurity before = read();
+  api::ClusterSecurity security = before;
+  if (!request.certificate_ttl.empty()) {
+    CONCLAVE_CO_TRY_ASSIGN(const auto ttl, parse_duration(request.certificate_ttl));
+    if (ttl < certificate_ttl_min) {
+      co_return refuse("the certificate TTL must be at least 5s");
+    }
+    security.certificate_ttl = ttl;
+  }
+  CONCLAVE_CO_TRY_ASSIGN(const auto step,
+                         request.step.empty() ? security.step : read_step(request.step));
+  if (step != security.step) {
+    if (!is_next(security.step, step)) {
+      co_return refuse(fmt::format("cannot move from security step {} directly to {}",
+                                   api::step_text(security.step), request.step));
+    }
+    const auto statuses = co_await ask_servers();
+    if (std::string lag = lag_of(report_of(statuses), step); !lag.empty()) {
+      co_return fail(ErrorCode::failed, std::move(lag));
+    }
+    if (step > security.step) {
+      if (auto done = co_await access_.prepare(step); !done) co_return done;
+    }
+    if (step != api::SecurityStep::open && security.ca_bundle.empty()) {
+      auto made = add_ca(security, *parts_.options.access.seal, parts_.card().node.datacenter,
+                         parts_.clock.wall_now());
+      if (!made) co_return made;
+    }
+    security.step = step;
+  }
+  if (security == before) co_return Result<void>();
+  auto written = co_await write(std::move(security));
+  if (written) log_info("server", "the cluster's security step is now {}", api::step_text(step));
+  co_return written;
+}
+
+void SecurityController::add_revoked(api::ClusterSecurity& security,
+                                     const std::string& node) const {
+  std::erase_if(security.revoked,
+                [&](const api::RevokedNode& one) { return equal_ignoring_case(one.node, node); });
+  const Nanos until = parts_.clock.wall_now() + security.certificate_ttl + return_max;
+  security.revoked.push_back({.node = node, .until = until});
+}
+
+Task<Result<void>> SecurityController::revoke(std::string node) {
+  api::ClusterSecurity security = read();
+  // With auto_encrypt, revoking is pointless: any agent can request a new certificate.
+  const bool is_in_vain = security.ca_bundle.empty() || parts_.options.certifies_agents;
+  if (is_in_vain) co_return Result<void>();
+  add_revoked(security, node);
+  if (auto written = co_await write(std::move(security)); !written) co_return written;
+  co_return co_await access_.node_tokens().remove(std::move(node));
+}
+
+Task<Result<api::SecurityReport>> SecurityController::security_report() {
+  return on_main(report_on_main());
+}
+Task<Result<void>> SecurityController::change_security(api::SecurityChange request) {
+  return on_main(change_on_main(std::move(request)));
+}
+Task<Result<api::NewJoinToken>> SecurityController::create_join_token(
+    api::JoinTokenRequest request) {
+  return on_main(create_join_token_on_main(std::move(request)));
+}
+Task<Result<void>> SecurityController::remove_join_token(std::string id) {
+  return on_main(remove_join_token_on_main(std::move(id)));
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,166 @@
+#pragma once
+
+/// What a log entry asks of the state machine. This is the schema of the log: alternatives and
+/// fields are only ever added, with new numbers, behind a new feature level. Everything that apply
+/// needs is in here: UUIDs are made by the proposer. Each subject has a header of its own beside
+/// this one.
+///
+/// Each kind of command has, beside its fields:
+///   record_tag       its number in the log; never reused
+///   metrics          those that show how long such commands take
+///   feature_level()  the least level at which every server can decode and apply it
+///   space_class()    its class at worst, which decides when a full quota or disk refuses it.
+///                    daemon/core/quota/space_class.h may find a milder one from the rows
+/// and an overload of apply() in daemon/core/state/commands.h. Without any of them nothing
+/// compiles.
+
+#include <algorithm>
+#include <concepts>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "api/model/field.h"
+#include "api/model/record.h"
+#include "base/core/boxed.h"
+#include "daemon/core/command/acl_commands.h"
+#include "daemon/core/command/backup_commands.h"
+#include "daemon/core/command/catalog_commands.h"
+#include "daemon/core/command/cluster_commands.h"
+#include "daemon/core/command/etcd_commands.h"
+#include "daemon/core/command/feature_level.h"
+#include "daemon/core/command/federation_commands.h"
+#include "daemon/core/command/lock_commands.h"
+#include "daemon/core/command/once_commands.h"
+#include "daemon/core/command/operation.h"
+#include "daemon/core/command/outcome.h"
+#include "daemon/core/command/queue_commands.h"
+#include "daemon/core/command/verification_commands.h"
+#include "daemon/core/command/zookeeper_commands.h"
+
+namespace conclave::daemon {
+
+/// Alternatives larger than the frequent ones are boxed: a command is in every coroutine frame
+/// between the handler that makes it and the log, and malloc caches no frames of more than 1,032
+/// bytes.
+using CommandVariant =
+    std::variant<KvOp, Txn, Boxed<SessionCreate>, SessionEnd, Boxed<Register>, Deregister,
+                 Boxed<MemberUpdate>, ReapTombstones, ContinueJob, ReapLockDelays, SetFeatureLevel,
+                 Boxed<SetAutopilot>, Boxed<FireEvent>, Restore, Boxed<WriteQuery>,
+                 UpdateCoordinates, Boxed<SetCaRoot>, Boxed<WriteAcl>, Boxed<SetSecurity>,
+                 Boxed<TakeLock>, ReleaseLock, RenewLock, EndOverdue, Boxed<SetHistory>,
+                 Boxed<PutTask>, TakeTask, ChangeTask, OpenConnectionLease, Boxed<BeginRun>, EndRun,
+                 ForgetRuns, PurgeHistory, TrimHistory, Boxed<EtcdCommand>, Boxed<SetFederation>,
+                 Boxed<ChangeMirror>, Boxed<ZkCommand>, Boxed<ChangeBackups>,
+                 Boxed<ChangeVerification>, ReportChecks>;
+
+/// The variant, with its copy, move, destruction and comparison compiled once: for this many
+/// alternatives they are thousands of functions.
+struct CommandBody : CommandVariant {
+  using CommandVariant::CommandVariant;
+  CommandBody();
+  CommandBody(const CommandBody& other);
+  CommandBody(CommandBody&& other) noexcept;
+  CommandBody& operator=(const CommandBody& other);
+  CommandBody& operator=(CommandBody&& other) noexcept;
+  ~CommandBody();
+
+  bool operator==(const CommandBody& other) const;
+};
+static_assert(sizeof(CommandBody) <= 128);
+
+/// Calls `visitor` with the alternative, out of its box.
+template <class Visitor>
+decltype(auto) visit_body(const Visitor& visitor, const CommandBody& body) {
+  return std::visit(
+      [&](const auto& alternative) -> decltype(auto) { return visitor(unboxed(alternative)); },
+      body);
+}
+
+template <class T, class Variant>
+inline constexpr bool is_alternative = false;
+template <class T, class... Alternatives>
+inline constexpr bool is_alternative<T, std::variant<Alternatives...>> =
+    (std::same_as<T, Alternatives> || ...);
+
+/// The alternative T, in a box or not; nullptr if the body is another.
+template <class T>
+const T* body_as(const CommandBody& body) {
+  if constexpr (is_alternative<Boxed<T>, CommandVariant>) {
+    const auto* box = std::get_if<Boxed<T>>(&body);
+    return box != nullptr ? &**box : nullptr;
+  } else {
+    return std::get_if<T>(&body);
+  }
+}
+
+/// The least feature level at which every server can decode and apply the command.
+std::uint64_t feature_level_of(const CommandBody& body);
+
+struct Command {
+  CommandBody body;
+  /// Client-chosen id under which the outcome is kept, so that a retry is applied at most once; ""
+  /// = none.
+  std::string request_id;
+  /// The requester, for the history: the AccessorID of its token, or its address without access
+  /// control; "" = a server. Written since history_level.
+  std::string by = {};
+  /// It is carried out only while this lock is held with this token; "" = in any case.
+  std::string lock = {};
+  std::uint64_t fence = 0;
+
+  /// The least feature level at which it may be proposed. `by` is left out where it is not known.
+  std::uint64_t feature_level() const {
+    return std::max(feature_level_of(body),
+                    lock.empty() ? first_feature_level : fenced_commands_level);
+  }
+
+  friend bool operator==(const Command&, const Command&) = default;
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Body", &Command::body),
+                           api::field(2, "RequestID", &Command::request_id),
+                           api::field(3, "By", &Command::by), api::field(4, "Lock", &Command::lock),
+                           api::field(5, "Fence", &Command::fence)};
+  }
+};
+
+/// The time that commands are applied at, which is that of their log entry: apply reads no clock.
+/// And who is to be named in the history.
+struct ApplyTime {
+  std::uint64_t cluster_time_ms = 0;  ///< Never goes back; every deadline is judged by it.
+  Nanos wall_time{};                  ///< Unix time, for display and token expiry only.
+  std::string_view by = {};           ///< Command::by of the one that is applied.
+  bool is_amid_removal = false;       ///< For ChangeRow::is_amid_removal.
+};
+
+/// The payload of one raft entry: the commands that arrived while the last write to the log ran,
+/// under one time stamp.
+struct EntryPayload {
+  /// Least level that can decode and apply all commands.
+  std::uint64_t feature_level = first_feature_level;
+  std::uint64_t cluster_time_ms = 0;  ///< As in ApplyTime.
+  Nanos wall_time{};
+  std::vector<Command> commands;
+  std::uint64_t step_sizes = 0;  ///< step_sizes_checksum() of the leader; zero outside tests.
+
+  static constexpr auto fields() {
+    using api::field;
+    return api::FieldTable{field(1, "FeatureLevel", &EntryPayload::feature_level),
+                           field(2, "ClusterTime", &EntryPayload::cluster_time_ms),
+                           field(3, "WallTime", &EntryPayload::wall_time),
+                           field(4, "Commands", &EntryPayload::commands),
+                           field(5, "StepSizes", &EntryPayload::step_sizes)};
+  }
+};
+
+/// A command touches at most this many rows; larger removals go on as jobs.
+inline constexpr std::size_t command_rows_max = 4096;
+/// A command's encoded size is at most this.
+inline constexpr std::size_t command_bytes_max = 4 << 20;
+
+}  // namespace conclave::daemon
+
+CONCLAVE_DECLARE_RECORD_CODEC(conclave::daemon::Command)
+CONCLAVE_DECLARE_RECORD_CODEC(conclave::daemon::Outcome)

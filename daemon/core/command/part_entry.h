@@ -1,0 +1,59 @@
+#pragma once
+
+/// A key or znode in the restore of a part (daemon/core/state/restore/part.h). ZkRestore has it, so
+/// it belongs to the log's schema.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "api/model/field.h"
+#include "api/zookeeper/protocol.h"
+
+namespace conclave::daemon {
+
+/// What a restore compares and writes.
+struct PartContent {
+  std::string value = {};
+  std::uint64_t flags = 0;
+  std::uint64_t ttl_ms = 0;
+  std::vector<api::zookeeper::Acl> acl = {};
+  bool is_null = false;
+  bool is_container = false;
+
+  friend bool operator==(const PartContent&, const PartContent&) = default;
+  static constexpr auto fields() {
+    using api::field;
+    using C = PartContent;
+    return api::FieldTable{
+        field(1, "Value", &C::value),    field(2, "Flags", &C::flags),
+        field(3, "TTL", &C::ttl_ms),     field(4, "ACL", &C::acl),
+        field(5, "IsNull", &C::is_null), field(6, "IsContainer", &C::is_container)};
+  }
+};
+
+struct PartEntry {
+  std::string key = {};
+  /// Changes with each write. In a write, the version that the key must have; 0 = it is absent.
+  std::uint64_t version = 0;
+  PartContent content = {};
+  std::string digest = {};     ///< Of the content, in its place. Only in a list.
+  bool is_held = false;        ///< It belongs to a session, a lease, a lock or the system.
+  bool is_deleted = false;     ///< Only in a write.
+  std::int64_t creations = 0;  ///< A znode's next sequence number.
+
+  friend bool operator==(const PartEntry&, const PartEntry&) = default;
+  static constexpr auto fields() {
+    using api::field;
+    using E = PartEntry;
+    return api::FieldTable{field(1, "Key", &E::key),
+                           field(2, "Version", &E::version),
+                           field(3, "Content", &E::content),
+                           field(4, "Digest", &E::digest),
+                           field(5, "IsHeld", &E::is_held),
+                           field(6, "IsDeleted", &E::is_deleted),
+                           field(7, "Creations", &E::creations)};
+  }
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,171 @@
+#include "daemon/core/expiry/leader_timers.h"
+
+#include <chrono>
+#include <utility>
+
+#include "base/core/assert.h"
+#include "base/core/thresholds.h"
+#include "base/run/log.h"
+#include "base/run/run_on.h"
+#include "base/run/stall_meter.h"
+#include "daemon/core/replica/call_leader.h"
+
+namespace conclave::daemon {
+namespace {
+
+/// The longest time that a renewal is held; longer than a proposal waits for a leader.
+constexpr Nanos renewal_hold_max = std::chrono::seconds(10);
+
+constexpr Nanos idle_period = std::chrono::seconds(1);
+constexpr Nanos expire_again_after = std::chrono::seconds(1);
+
+}  // namespace
+
+LeaderTimers::LeaderTimers(const ReplicaJobParts& parts, const TimerKind& kind)
+    : parts_(parts),
+      clock_(parts.jobs.clock()),
+      stalls_(StallMeter::of(parts.jobs.loop())),
+      kind_(kind),
+      timers_(kind.factor),
+      leader_(parts.jobs.loop(), parts.jobs.metrics(), parts.rpc, kind.rpc),
+      job_(parts.jobs.add({.name = kind.job_name,
+                           .scope = JobScope::term,
+                           .begin = [this] { load(parts_.reader.open().rows()); },
+                           .end = [this] { clear(); },
+                           .run = [this] { return expire_due(); }})) {
+  parts.replica.on_changes([this](const std::shared_ptr<const ChangeSet>& changes) {
+    if (job_.status().is_active && !changes->is_restore()) follow(*changes);
+  });
+  if (parts.handlers == nullptr) return;
+  api::serve(*parts.handlers, kind.rpc, [this](const api::RpcPeer&, Result<RenewCall> call) {
+    return answer_call(std::move(call));
+  });
+}
+
+Nanos LeaderTimers::ttl_time() { return stalls_.without_stalls(clock_.boot_now()); }
+
+void LeaderTimers::start(const std::string& id, Nanos ttl) {
+  timers_.start(id, ttl, ttl_time());
+  job_.wake(kind_.period);
+}
+
+void LeaderTimers::clear() {
+  timers_.clear();
+  last_proposal_ = {};
+  if (kind_.timed != nullptr) kind_.timed->set(0);
+}
+
+/// Each end has a task of its own, so that a slow or failing one does not delay the others.
+JobResult LeaderTimers::expire_due() {
+  for (const std::string& id : timers_.take_expired(ttl_time(), thresholds.expiries)) {
+    Command command = expiry_of(parts_.reader.open().rows(), id);
+    parts_.jobs.loop().spawn("expiry", expire(job_.current_run(), id, std::move(command)));
+  }
+  if (kind_.timed != nullptr) kind_.timed->set(static_cast<double>(timers_.timed()));
+  return {last_proposal_, timers_.timed() == 0 ? idle_period : kind_.period};
+}
+
+/// Once its end is proposed, an object cannot be saved: the proposal may be applied whatever was
+/// answered.
+Task<void> LeaderTimers::expire(JobRun run, std::string id, Command command) {
+  while (!run.is_cancelled()) {
+    const auto outcome = co_await parts_.replica.propose_as_leader(command);
+    if (!run.is_cancelled())
+      last_proposal_ = outcome ? Result<void>() : std::unexpected(outcome.error());
+    if (outcome && outcome->etcd.fault != api::etcd::EtcdError::busy) {
+      kind_.expired.add();
+      log_debug("leases", "{} {} expired", kind_.noun, id);
+      // A client may have created another object with this id since.
+      if (!run.is_cancelled() && timers_.is_expiring(id)) timers_.end(id);
+      co_return;
+    }
+    if (!outcome) {
+      log_warn("leases", "{} {} has expired but could not be invalidated yet: {}", kind_.noun, id,
+               outcome.error().message);
+    }
+    co_await parts_.jobs.sleep(expire_again_after);
+  }
+}
+
+Task<Result<bool>> LeaderTimers::renew(std::string id) {
+  CONCLAVE_CO_TRY_ASSIGN(const auto answer, co_await ask(std::move(id), false));
+  co_return answer.renewed == Renewed::yes;
+}
+
+Task<Result<std::optional<Nanos>>> LeaderTimers::remaining(std::string id) {
+  CONCLAVE_CO_TRY_ASSIGN(const auto answer, co_await ask(std::move(id), true));
+  co_return answer.renewed == Renewed::yes ? std::optional(answer.remaining) : std::nullopt;
+}
+
+Task<Result<RenewAnswer>> LeaderTimers::ask(std::string id, bool only_asks) {
+  if (parts_.jobs.loop().is_here()) return ask_leader(std::move(id), only_asks);
+  return run_on(parts_.jobs.loop(), ask_leader(std::move(id), only_asks));
+}
+
+Task<Result<RenewAnswer>> LeaderTimers::ask_leader(std::string id, bool only_asks) {
+  const auto here = [&] { return answer_when_known(id, only_asks); };
+  if (parts_.rpc == nullptr) co_return co_await here();
+  // Renewing twice does no harm, so a lost answer is asked for again.
+  const LeaderRetry renewal_retry{.is_idempotent = true};
+  auto answer = co_await call_leader(parts_.jobs, parts_.replica, renewal_retry, here,
+                                     [&](std::string leader, Nanos left) {
+                                       return forward(std::move(leader), id, only_asks, left);
+                                     });
+  if (!answer && renewal_retry.repeats(answer.error())) co_return fail_without_leader();
+  co_return answer;
+}
+
+Task<Result<RenewAnswer>> LeaderTimers::forward(std::string address, std::string id, bool only_asks,
+                                                Nanos timeout) {
+  if (only_asks) {
+    RenewCall question{.sessions = {std::move(id)}, .only_asks = true};
+    CONCLAVE_CO_TRY_ASSIGN(const auto answers,
+                           co_await leader_.call(std::move(address), std::move(question), timeout));
+    co_return answers.answers.front();
+  }
+  CONCLAVE_CO_TRY_ASSIGN(const auto renewed,
+                         co_await leader_.renew(std::move(address), std::move(id), timeout));
+  co_return RenewAnswer{renewed ? Renewed::yes : Renewed::no};
+}
+
+RenewAnswer LeaderTimers::answer_now(const std::string& id, bool only_asks) {
+  CONCLAVE_ASSERT_WHY(job_.status().is_active, "only a leader has loaded the timers");
+  if (only_asks) {
+    const auto left = timers_.remaining(id, ttl_time());
+    return {left ? Renewed::yes : Renewed::no, left.value_or(Nanos::zero())};
+  }
+  const auto renewal = timers_.renew(id, ttl_time());
+  if (renewal == SessionTimers::Renewal::expiring) return {Renewed::expiring};
+  return {renewal == SessionTimers::Renewal::renewed ? Renewed::yes : Renewed::no};
+}
+
+Task<Result<RenewAnswer>> LeaderTimers::answer_when_known(std::string id, bool only_asks) {
+  const Nanos give_up = clock_.boot_now() + renewal_hold_max;
+  for (;;) {
+    CONCLAVE_CO_TRY(co_await hold_lease(&parts_, &job_));
+    const RenewAnswer answer = answer_now(id, only_asks);
+    if (answer.renewed != Renewed::expiring) co_return answer;
+    if (clock_.boot_now() >= give_up)
+      co_return fail(ErrorCode::unknown_outcome, "the session is expiring");
+    co_await parts_.jobs.sleep(LeaderRetry::pause);
+  }
+}
+
+/// What other servers pass on; never passed on from here.
+Task<Result<RenewAnswers>> LeaderTimers::answer_call(Result<RenewCall> call) {
+  if (!call || call->sessions.empty() || (call->hold && call->sessions.size() != 1)) {
+    co_return fail(ErrorCode::bad_request, "the request contains no sessions");
+  }
+  RenewAnswers answers;
+  if (call->hold) {
+    CONCLAVE_CO_TRY_ASSIGN(const auto answer, co_await answer_when_known(call->sessions[0], false));
+    answers.answers.push_back(answer);
+    co_return answers;
+  }
+  CONCLAVE_CO_TRY(co_await hold_lease(&parts_, &job_));
+  for (const std::string& id : call->sessions)
+    answers.answers.push_back(answer_now(id, call->only_asks));
+  co_return answers;
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,164 @@
+#include "daemon/core/expiry/replica_jobs.h"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "daemon/core/expiry/tombstone_schedule.h"
+#include "daemon/core/replica/call_leader.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/state/trimming.h"
+#include "daemon/core/tables/deadlines.h"
+
+namespace conclave::daemon {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::uint64_t deadline_recheck_ms = 60'000;
+/// The longest lock-delay is 60 s, so all that were armed this long ago have passed.
+constexpr Nanos lock_delay_age = 65s;
+constexpr Nanos advertisement_recheck = 2s;
+/// The backoff makes these take three seconds, in which a leader can raise the feature level.
+constexpr int lasting_refusals = 5;
+
+/// Proposes one slice of some work, and asks for the next run at once if more is left.
+Task<JobResult> propose_slice(Replica* replica, CommandBody body) {
+  CONCLAVE_CO_TRY_ASSIGN(const Outcome outcome,
+                         co_await replica->propose_as_leader(Command{.body = std::move(body)}));
+  co_return outcome.done ? JobResult() : JobResult(Nanos{});
+}
+
+Nanos time_until(std::uint64_t deadline_ms, const Replica& replica) {
+  const std::uint64_t left_ms = deadline_ms - std::min(deadline_ms, replica.cluster_time_ms());
+  return std::chrono::milliseconds(std::min(left_ms, deadline_recheck_ms));
+}
+
+Task<JobResult> propose_overdue(ReplicaJobParts parts) {
+  const std::uint64_t next_ms = next_deadline_ms(parts.reader.open().rows()).value_or(UINT64_MAX);
+  if (const Nanos left = time_until(next_ms, parts.replica); left > Nanos{}) co_return left;
+  const auto outcome = co_await parts.replica.propose_as_leader(Command{.body = EndOverdue{}});
+  if (outcome) co_return Nanos{};
+  co_return fail("Failed to expire overdue locks, tasks and keys, will retry", outcome.error());
+}
+
+struct TombstoneReaper {
+  ReplicaJobParts parts;
+  TombstoneSchedule schedule = {};
+  std::optional<std::uint64_t> through = {};  ///< The revision that is being reaped.
+
+  /// The tombstones that an earlier leader has left count as new, because their age is unknown.
+  void begin() {
+    through.reset();
+    schedule.clear();
+    schedule.removed(stored_revision(parts.reader.open().rows()), parts.jobs.clock().boot_now());
+  }
+
+  Task<JobResult> reap() {
+    if (!through) through = schedule.take_due(parts.jobs.clock().boot_now());
+    if (!through) co_return JobResult();
+    JobResult result = co_await propose_slice(&parts.replica, ReapTombstones{*through});
+    if (result.done && !result.next_in) through.reset();
+    co_return result;
+  }
+};
+
+Task<JobResult> propose_trimming(ReplicaJobParts parts, const Store* store,
+                                 std::uint64_t quota_bytes) {
+  const std::uint64_t state_bytes = quota_bytes == 0 ? 0 : store->usage().data_bytes;
+  const auto due = trimming_due(parts.reader.open().rows(), parts.jobs.clock().wall_now(),
+                                state_bytes, quota_bytes);
+  if (!due) co_return JobResult();
+  co_return co_await propose_slice(&parts.replica, *due);
+}
+
+struct Advertiser {
+  ReplicaJobParts parts;
+  Advertisement own;
+  int refusals = 0;
+
+  Task<JobResult> operator()(JobRun /*run*/) {
+    if (parts.replica.leader().leader_id.empty()) co_return JobResult();
+    if (own.is_stored(parts.reader.open().rows())) co_return advertisement_recheck;
+    const auto outcome = co_await parts.replica.propose(own.command);
+    if (outcome) {
+      refusals = 0;
+      co_return advertisement_recheck;
+    }
+    if (outcome.error().code == ErrorCode::failed && ++refusals == lasting_refusals)
+      own.on_refused();
+    co_return std::unexpected(outcome.error());
+  }
+};
+
+}  // namespace
+
+ReplicaJobParts follow_replica(const ReplicaJobParts& parts) {
+  parts.replica.on_leadership([parts](bool leading) { parts.jobs.set_leading(leading); });
+  parts.replica.on_changes([parts](const std::shared_ptr<const ChangeSet>& changes) {
+    if (changes->is_restore()) parts.jobs.restart_term();
+  });
+  return parts;
+}
+
+Task<Result<void>> hold_lease(const ReplicaJobParts* parts, const Job* job) {
+  while (job->status().is_active) {
+    ReadPermit permit;
+    if (parts->replica.read_permit_now(Consistency::standard, permit)) co_return Result<void>{};
+    CONCLAVE_CO_TRY(co_await parts->replica.read_permit(Consistency::standard));
+    if (!parts->replica.read_permit_now(Consistency::standard, permit)) {
+      co_await parts->jobs.sleep(LeaderRetry::pause);
+    }
+  }
+  co_return fail_without_leader();
+}
+
+void add_deadline_job(const ReplicaJobParts& parts) {
+  Job& job = parts.jobs.add({.name = "deadlines",
+                             .scope = JobScope::term,
+                             .backoff_max = 1s,
+                             .log_as = "leases",
+                             .run = [parts](JobRun) { return propose_overdue(parts); }});
+  parts.replica.on_changes([parts, &job](const std::shared_ptr<const ChangeSet>& changes) {
+    if (changes->deadline_ms != 0) job.wake(time_until(changes->deadline_ms, parts.replica));
+  });
+}
+
+void add_reaping_jobs(const ReplicaJobParts& parts) {
+  const auto reaper = std::make_shared<TombstoneReaper>(parts);
+  parts.jobs.add({.name = "tombstone_reaping",
+                  .scope = JobScope::term,
+                  .period = 1s,
+                  .begin = [reaper] { reaper->begin(); },
+                  .run = [reaper](JobRun) { return reaper->reap(); }});
+  Job& delays = parts.jobs.add(
+      {.name = "lock_delay_reaping",
+       .scope = JobScope::term,
+       .delay = lock_delay_age,
+       .run = [parts](JobRun) { return propose_slice(&parts.replica, ReapLockDelays{}); }});
+  parts.replica.on_changes([parts, reaper, &delays](const auto& changes) {
+    if (changes->armed_lock_delays) delays.wake(lock_delay_age);
+    if (changes->removed_keys && parts.jobs.is_leading())
+      reaper->schedule.removed(changes->revision, parts.jobs.clock().boot_now());
+  });
+}
+
+void add_history_job(const ReplicaJobParts& parts, const Store& store, std::uint64_t quota_bytes) {
+  parts.jobs.add(
+      {.name = "history_trimming",
+       .scope = JobScope::term,
+       .period = 250ms,
+       .run = [=, &store](JobRun) { return propose_trimming(parts, &store, quota_bytes); }});
+}
+
+void add_advertising_job(const ReplicaJobParts& parts, Advertisement advertisement) {
+  std::string name = advertisement.job_name;
+  parts.jobs.add({.name = std::move(name),
+                  .period = 200ms,
+                  .backoff_max = 10s,
+                  .run = Advertiser{parts, std::move(advertisement)}});
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,57 @@
+#pragma once
+
+/// Background jobs that only read the replicated state and propose what is due. Main thread.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "api/rpc/rpc.h"
+#include "base/jobs/runner.h"
+#include "daemon/core/replica/replica.h"
+#include "daemon/core/store/store.h"
+
+namespace conclave::daemon {
+
+/// All of these outlive the jobs. Jobs listen to the replica, so they are added before it starts.
+struct ReplicaJobParts {
+  JobRunner& jobs;
+  Replica& replica;
+  Reader& reader;
+  /// Without these two, a server does not forward renewals to the leader.
+  api::Rpc* rpc = nullptr;
+  api::RpcHandlers* handlers = nullptr;
+};
+
+/// Tells the runner of elections and restores, and returns `parts`. Call it before other listeners
+/// are added to the replica, so that they find the runner up to date.
+ReplicaJobParts follow_replica(const ReplicaJobParts& parts);
+
+/// Returns when this server's lease as leader is valid, and fails once the term of `job` has ended.
+/// A leader that was deposed without knowing must not acknowledge a renewal: its successor gave
+/// every object its full time before that promise.
+Task<Result<void>> hold_lease(const ReplicaJobParts* parts, const Job* job);
+
+/// Ends lock holds, task leases and delays, and keys with a TTL (daemon/core/state/overdue.h).
+/// Their deadlines are in the state, in cluster time, so a new leader continues where the previous
+/// one stopped. It proposes EndOverdue, which apply() evaluates at the time of its log entry.
+void add_deadline_job(const ReplicaJobParts& parts);
+
+/// Removes old tombstones (tombstone_schedule.h) and lock-delays that have passed.
+void add_reaping_jobs(const ReplicaJobParts& parts);
+
+/// Trims changes that exceed the age limit, and the oldest changes while the state is near its
+/// quota (daemon/core/state/trimming.h). A quota of 0 means none.
+void add_history_job(const ReplicaJobParts& parts, const Store& store, std::uint64_t quota_bytes);
+
+/// Keeps the address of one of this server's ports in the state. The first proposal raises the
+/// feature level, and is refused while a server is too old for it.
+struct Advertisement {
+  std::string job_name;
+  Command command;
+  std::function<bool(const ReadRows&)> is_stored;
+  std::function<void()> on_refused;  ///< Called once when refusals have lasted for a few seconds.
+};
+void add_advertising_job(const ReplicaJobParts& parts, Advertisement advertisement);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,24 @@
+#pragma once
+
+/// Sorts commands by what they may use when space is short. daemon/core/replica/growth_guard.h has
+/// the limit of each class. The class is no part of the replicated state. Pure.
+
+#include <cstdint>
+
+#include "daemon/core/command/command.h"
+#include "daemon/core/store/rows.h"
+
+namespace conclave::daemon {
+
+/// False if the command's class is `removal`. It reads no rows.
+bool may_grow(const CommandBody& body);
+
+/// Returns the class that the command states, or a milder one if its size or the rows that it
+/// replaces allow that. It reads a bounded number of rows.
+SpaceClass space_class_of(const CommandBody& body, const ReadRows& rows);
+SpaceClass space_class_of(const ZkWrite& write, const ReadRows& rows);
+
+/// The old versions in the state, which the leader trims and compacts when space is short.
+std::uint64_t history_bytes_of(const ReadRows& rows);
+
+}  // namespace conclave::daemon

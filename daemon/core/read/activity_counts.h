@@ -1,0 +1,66 @@
+#pragma once
+
+/// What the users of a cluster monitor: locks, queues, jobs, and the health of each service. Every
+/// list has a limit, because each of its entries becomes a time series.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/core/duration.h"
+#include "daemon/core/store/rows.h"
+#include "daemon/core/tables/queues.h"
+
+namespace conclave::daemon {
+
+inline constexpr std::size_t counted_locks_max = 20;
+inline constexpr std::size_t counted_queues_max = 200;
+inline constexpr std::size_t counted_services_max = 1000;
+/// The name of the entry that sums the queues or services beyond the limit.
+inline constexpr std::string_view name_of_others = "(others)";
+
+struct LockCount {
+  std::string name;
+  std::uint64_t holders = 0;
+  std::uint64_t waiters = 0;
+  Nanos waits_since{};  ///< Unix time at which the oldest waiter arrived; only for single locks.
+};
+
+struct LockCounts {
+  LockCount fair;
+  LockCount rate_limits;  ///< Their holders are the slots that have not been refilled yet.
+  /// Locked keys. Only a semaphore has waiters: those of other keys leave no trace in the state.
+  LockCount session;
+  std::vector<LockCount> contended;  ///< The fair locks with the most waiters.
+};
+LockCounts count_locks(const ReadRows& rows);
+
+struct QueueCount {
+  QueueRow tasks;
+  Nanos ready_since{};  ///< Unix time at which the oldest ready task was enqueued; 0 = none.
+};
+/// Queues with dead letters have priority, then the longest ones.
+std::vector<QueueCount> count_queues(const ReadRows& rows, std::size_t most = counted_queues_max);
+
+struct JobCount {
+  std::string name;
+  bool is_running = false;
+  bool has_failed = false;  ///< The latest run that has ended failed or was lost.
+  Nanos succeeded_at{};     ///< Unix time; 0 if none of the retained runs succeeded.
+};
+std::vector<JobCount> count_jobs(const ReadRows& rows);
+
+/// A service's instances by the status of their worst check, including their node's checks.
+struct ServiceCount {
+  std::string name;
+  std::uint64_t passing = 0;
+  std::uint64_t warning = 0;
+  std::uint64_t critical = 0;
+};
+/// Services with critical instances have priority, then those with warnings, then by name.
+std::vector<ServiceCount> count_services(const ReadRows& rows,
+                                         std::size_t most = counted_services_max);
+
+}  // namespace conclave::daemon

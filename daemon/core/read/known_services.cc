@@ -1,0 +1,62 @@
+#include "daemon/core/read/known_services.h"
+
+#include "base/core/assert.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/core/tables/meta.h"
+#include "daemon/core/tables/row.h"
+#include "daemon/core/tables/services.h"
+#include "daemon/core/tables/topic_index.h"
+
+namespace conclave::daemon {
+
+namespace {
+
+/// `name` is encoded as in row keys.
+TagsByName names_of(const ReadRows& rows, std::string_view name) {
+  TagsByName names;
+  const std::string instances = table_key(Table::services_by_name).append(name);
+  visit_rows<ServiceRef>(rows, instances, [&](const ServiceRef& at) {
+    const auto row = rows.get(service_key(at.node, at.id));
+    CONCLAVE_ASSERT(row.has_value());
+    add_names(StoredRow<api::NodeService>(*row), names);
+    return true;
+  });
+  return names;
+}
+
+}  // namespace
+
+ServiceNames KnownServices::list(const ReadRows& rows) {
+  const std::unique_lock lock(mutex_, std::try_to_lock);
+  if (!lock.owns_lock()) return list_services(rows, {});
+  ServiceNames names;
+  names.index = not_zero(read_meta(rows).services_index);
+  ++lists_;
+  std::size_t present = 0;
+  rows.scan_prefix(table_key(Table::service_indexes),
+                   [&](std::string_view key, std::string_view row) {
+                     const std::string_view name = key.substr(1);
+                     const std::uint64_t index = decode_row<IndexRow>(row).index;
+                     auto known = services_.find(name);
+                     if (known == services_.end()) known = services_.emplace(name, Known{}).first;
+                     Known& service = known->second;
+                     if (service.index != index) {
+                       service.tags = names_of(rows, name);
+                       service.index = have_ended(rows) ? 0 : index;
+                     }
+                     service.listed = lists_;
+                     ++present;
+                     names.tags.insert(service.tags.begin(), service.tags.end());
+                     return true;
+                   });
+  forget_gone(present);
+  return names;
+}
+
+/// Evicts removed services only once there are many, because a scan may have been cut short.
+void KnownServices::forget_gone(std::size_t present) {
+  if (services_.size() <= 2 * present) return;
+  std::erase_if(services_, [&](const auto& entry) { return entry.second.listed != lists_; });
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,42 @@
+#pragma once
+
+/// How long locks were waited for and held. The times come from the changes table, so measuring
+/// them costs a write nothing, and even the shortest hold is seen.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "base/core/duration.h"
+#include "daemon/core/store/rows.h"
+
+namespace conclave::daemon {
+
+struct ChangeRow;
+
+enum class LockTime : std::uint8_t { fair_wait, fair_hold, rate_limit_wait, session_hold };
+
+class LockTimeReader {
+ public:
+  using Observe = FunctionRef<void(LockTime, Nanos)>;
+
+  /// `start_ms`: Unix time. Earlier changes are skipped, because a restart applies them again.
+  explicit LockTimeReader(std::uint64_t start_ms) : start_ms_(start_ms) {}
+
+  /// Reports the waits and holds that have ended since the previous call, as far as the history
+  /// still has them. Semaphores of sessions are left out.
+  void read(const ReadRows& rows, Observe observe);
+  /// Advances as read() does, and reports nothing.
+  void skip(const ReadRows& rows);
+
+ private:
+  void read_key_change(const ReadRows& rows, const ChangeRow& change, Observe observe) const;
+  std::optional<std::uint64_t> acquired_at(const ReadRows& rows, std::uint64_t fence) const;
+
+  const std::uint64_t start_ms_;
+  std::uint64_t revision_ = 0;
+  /// Unix time at which each locked key was acquired, by fence. A hold can outlast the history.
+  std::map<std::uint64_t, std::uint64_t> acquired_ms_;
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,45 @@
+#pragma once
+
+/// Orders each agent's writes about its node, on the leader. A write that arrives after a later one
+/// from the same agent, because it was stuck in a stalled server, is rejected before it reaches the
+/// log. The ordering is in neither log nor state, so every version applies the same entries.
+///
+/// An agent numbers its writes. A number is accepted if it is slightly above the latest one. An
+/// agent that has no number for this term yet is rejected once, and the reply says where to
+/// continue. The numbers of different terms are far apart. Main thread.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <unordered_map>
+
+#include "daemon/core/replica/replica.h"
+#include "raft/core/types.h"
+
+namespace conclave::daemon {
+
+class AgentOrder {
+ public:
+  /// How far a sequence number may jump ahead; more than an agent can lose in a row.
+  static constexpr std::uint64_t window = 1024;
+  /// Maximum number of tracked agents. Beyond it the table is reset, and all agents resynchronise.
+  static constexpr std::size_t nodes_max = 100'000;
+
+  /// Returns nullopt if the write is in order, and records it as the latest. Otherwise returns the
+  /// number after which the agent must continue. `term`: the leader's current term.
+  std::optional<std::uint64_t> judge(raft::Term term, const AgentWrite& write);
+  /// The write has changed nothing, and may be repeated unless a later one has arrived.
+  void allow_again(const AgentWrite& write);
+  /// Forgets a node that has left, and invalidates its earlier writes.
+  void forget(const std::string& node_id);
+
+ private:
+  std::uint64_t latest_of(const std::string& node_id) const;
+
+  raft::Term term_;
+  std::uint64_t floor_ = 0;                                ///< Default for agents not in latest_.
+  std::unordered_map<std::string, std::uint64_t> latest_;  ///< By node id.
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,107 @@
+#pragma once
+
+/// Applies committed entries to the state, one transaction per committed batch. Then it notifies
+/// listeners and responds to callers, so that a caller's next read sees its write. A backlog is
+/// applied in slices of a few milliseconds, between which the loop serves heartbeats, renewals and
+/// reads.
+///
+/// A restore is slow and must not block the main loop: its entry goes to the restorer first, and is
+/// applied once the restored state is in place. Reads of the old state continue meanwhile. Main
+/// thread.
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "daemon/core/replica/apply_observer.h"
+#include "daemon/core/replica/client_share.h"
+#include "daemon/core/replica/command_times.h"
+#include "daemon/core/replica/context.h"
+#include "daemon/core/replica/proposer.h"
+#include "daemon/core/replica/read_gate.h"
+#include "daemon/core/replica/restorer.h"
+#include "daemon/core/state/change_set.h"
+
+namespace conclave::daemon {
+
+class Applier {
+ public:
+  using Listener = std::function<void(const std::shared_ptr<const ChangeSet>&)>;
+  using Announce = std::function<void(std::uint64_t index, std::shared_ptr<const ChangeSet>)>;
+
+  Applier(ReplicaContext& context, Proposer& proposer, ReadGate& reads, Metrics& metrics)
+      : context_(context), proposer_(proposer), reads_(reads), times_(metrics) {}
+
+  void set_restorer(Restorer& restorer) { restorer_ = &restorer; }
+  void set_observer(ApplyObserver& observer) { observer_ = &observer; }
+  void on_changes(Listener listener) { listeners_.push_back(std::move(listener)); }
+  /// `announce` gets the same changes before any thread can see their batch, which ends at `index`.
+  /// Only the changes of a replaced state come afterwards. It must not read the state.
+  void before_changes(Announce announce) { announce_ = std::move(announce); }
+
+  /// `listener` is called after each entry that began or ended a verification, when the store holds
+  /// exactly the state after that entry. It must not propose or apply anything.
+  void on_verification(std::function<void()> listener) { on_verification_ = std::move(listener); }
+
+  /// Returns how many of these entries may be applied now; stops at an unfinished restore,
+  /// and at the end of a slice.
+  std::size_t may_apply(std::span<const raft::Entry> entries);
+  /// Returns how many it has applied before the slice ended; at least one.
+  std::size_t apply(std::span<const raft::Entry> entries);
+  /// Until this call a backlog is applied at once, so that a server starts with all that it has.
+  void apply_in_slices() { is_sliced_ = true; }
+  /// Called after the whole state was replaced. Wakes all watchers.
+  void state_replaced();
+  /// A restore has begun, and later entries wait for it.
+  bool is_restoring() const { return restoring_ != raft::Index{}; }
+
+ private:
+  /// The proposals of one entry, with one outcome each.
+  struct Decided {
+    std::vector<Proposal> proposals;
+    std::vector<Outcome> outcomes;
+  };
+
+  bool is_slice_over() const;
+  void begin_slice_soon();
+  /// Commits one batch and notifies the listeners. Returns the entries that are left.
+  std::span<const raft::Entry> apply_batch(std::span<const raft::Entry> entries,
+                                           std::vector<Decided>& decided);
+  void apply_entry(const raft::Entry& entry, Rows& rows, ChangeSet& changes,
+                   std::vector<Decided>& decided);
+  void apply_own(ProposedEntry entry, Rows& rows, ChangeSet& changes,
+                 std::vector<Decided>& decided);
+  void apply_foreign(const raft::Entry& entry, Rows& rows, ChangeSet& changes);
+  Outcome apply_command(const Command& command, const Flow& flow, const ApplyTime& time, Rows& rows,
+                        ChangeSet& changes);
+  void note_time(const ApplyTime& time);
+  void notify_listeners(const std::shared_ptr<const ChangeSet>& changes);
+
+  bool begin_restore(const raft::Entry& entry, const EntryPayload& payload);
+  bool is_restored(std::span<const raft::Entry> entries) const;
+  void apply_restored(const raft::Entry& entry);
+
+  ReplicaContext& context_;
+  Proposer& proposer_;
+  ReadGate& reads_;
+  CommandTimes times_;
+  ApplyCharges charges_;
+  Nanos slice_used_{};  ///< By commands. A commit does not count, so that slow syncs stay batched.
+  bool is_sliced_ = false;
+  bool is_slice_due_ = false;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();  ///< For posted handlers.
+  std::vector<Listener> listeners_;
+  Announce announce_;
+  /// Timestamp of the batch being applied; stored once, at the end of the batch.
+  std::optional<ApplyTime> batch_time_;
+  std::function<void()> on_verification_;
+  bool is_at_verification_ = false;  ///< The entry being applied ends the transaction.
+  Restorer* restorer_ = nullptr;
+  ApplyObserver* observer_ = nullptr;
+  raft::Index restoring_;  ///< The entry being restored; 0 = none.
+  raft::Index restored_;   ///< The entry whose restore is complete; it is applied next.
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,32 @@
+#pragma once
+
+/// Tells whose a command is and what it costs, for the fair queue of proposals and for the clients'
+/// accounts. Main thread.
+
+#include <memory>
+#include <string_view>
+
+#include "daemon/core/replica/proposals.h"
+#include "daemon/core/store/store.h"
+
+namespace conclave::daemon {
+
+/// The client behind a command that another server has accepted: its author, without the agent.
+/// "" = a server.
+std::string_view client_of(const Command& command);
+
+/// Sets Proposal::client and Proposal::rows. It opens a snapshot only if the estimate needs one.
+void estimate_share(Proposal& proposal, Store& store);
+
+/// Charges the time of applying commands to their clients, on every server.
+class ApplyCharges {
+ public:
+  /// `flow`: that of the proposal, if this server accepted the command from its client.
+  void charge(const Command& command, const Flow& flow, Nanos spent, Nanos now);
+
+ private:
+  std::shared_ptr<ClientAccount> last_;  ///< Saves the lookup for a run of one client's commands.
+  Nanos next_warning_at_{};
+};
+
+}  // namespace conclave::daemon

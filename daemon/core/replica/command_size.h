@@ -1,0 +1,25 @@
+#pragma once
+
+/// How large a command may be. Most are limited by command_bytes_max. The requests of etcd and
+/// ZooKeeper may be larger, but not while a server of an earlier release could get one: it would
+/// close the connection at each attempt to send it the entry.
+
+#include <cstddef>
+#include <cstdint>
+
+#include "base/core/result.h"
+#include "daemon/core/command/command.h"
+
+namespace conclave::daemon {
+
+/// What an entry takes besides its commands, at most.
+inline constexpr std::size_t entry_overhead_bytes = 64;
+inline constexpr std::uint64_t large_commands_level = 9;
+/// Room for a request of 10 MiB. A frame between servers and a block of a snapshot hold 16 MiB.
+inline constexpr std::size_t large_command_bytes_max = 12 << 20;
+
+/// Fails with too_large. `level` is the cluster's feature level.
+Result<void> check_command_size(const CommandBody& body, std::size_t encoded_bytes,
+                                std::uint64_t level);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,101 @@
+// The proposer's part in removals: it proposes their steps, and holds the commands that wait.
+
+#include <algorithm>
+#include <utility>
+
+#include "api/model/record.h"
+#include "daemon/core/replica/proposer.h"
+#include "daemon/core/state/state_machine.h"
+
+namespace conclave::daemon {
+namespace {
+
+/// A follower repeats a held command if its state has stood still for this long, because it may
+/// never see the end of the removal.
+constexpr Nanos standstill_max = std::chrono::seconds(1);
+/// Expiries are repeated this often, because others may have become due.
+constexpr Nanos expiry_pause = std::chrono::milliseconds(100);
+
+}  // namespace
+
+/// Completes a proposal. If a large removal is unfinished, proposes its next part, even if the
+/// client has disconnected. The response is sent after the last part.
+void Proposer::finish(Proposal&& proposal, Outcome outcome) {
+  if (outcome.awaited_job != 0 && proposal.place) agent_order_.allow_again(*proposal.place);
+  // A follower holds its own commands, so that the others in the same call are not delayed.
+  if (outcome.awaited_job != 0 &&
+      (!proposal.from_peer || std::holds_alternative<ContinueJob>(proposal.command.body)))
+    return hold(std::move(proposal), outcome);
+  proposals_.forget(proposal);
+  if (outcome.job != 0 && outcome.error.empty()) {
+    Proposal further;
+    further.command.body = ContinueJob{outcome.job};
+    further.encoded = api::encode_record(further.command);
+    further.caller = std::move(proposal.caller);
+    further.from_peer = proposal.from_peer;
+    further.flow = std::move(proposal.flow);
+    further.client = std::move(proposal.client);
+    further.rows = command_rows_max;
+    // A job without a client is tied to this term; the next leader resumes it.
+    further.office = further.caller ? proposal.office : context_.term();
+    further.first_outcome = proposal.first_outcome ? std::move(proposal.first_outcome)
+                                                   : std::make_unique<Outcome>(std::move(outcome));
+    return enqueue(std::move(further));
+  }
+  if (!proposal.caller) return;
+  if (proposal.first_outcome && outcome.error.empty()) {
+    const std::uint64_t revision = outcome.revision;
+    outcome = std::move(*proposal.first_outcome);
+    outcome.revision = revision;
+    outcome.job = 0;
+  }
+  context_.answers.add(std::move(*proposal.caller), Result<Outcome>(std::move(outcome)));
+}
+
+void Proposer::hold(Proposal&& proposal, const Outcome& outcome) {
+  // The caller was told that the outcome is unknown, and may have written again since.
+  if (!proposal.caller && !std::holds_alternative<ContinueJob>(proposal.command.body))
+    return proposals_.forget(proposal);
+  context_.metrics.waiting_writes.add();
+  proposal.in_order_in = {};  // A later write of the same agent may overtake it.
+  held_.push_back(
+      {std::move(proposal), outcome.awaited_job, outcome.revision, context_.clock.boot_now()});
+}
+
+void Proposer::release_held() {
+  if (held_.empty()) return;
+  const Nanos now = context_.clock.boot_now();
+  const auto reader = context_.store.make_reader();
+  const ReadSnapshot snapshot = reader->open();
+  const std::vector<std::uint64_t> jobs = open_jobs(snapshot.rows());
+  const std::uint64_t revision = stored_revision(snapshot.rows());
+  if (std::exchange(seen_revision_, revision) != revision) moved_at_ = now;
+  const auto is_due = [&](const Held& one) {
+    if (context_.stopped || !one.proposal.cancellation.check(now)) return true;
+    if (revision >= one.revision && std::ranges::count(jobs, one.job) == 0) return true;
+    if (std::holds_alternative<EndOverdue>(one.proposal.command.body))
+      return now - one.since >= expiry_pause;
+    return !context_.leading && now - std::max(one.since, moved_at_) >= standstill_max;
+  };
+  std::erase_if(held_, [&](Held& one) {
+    if (!is_due(one)) return false;
+    proposals_.forget(one.proposal);
+    enqueue(std::move(one.proposal));
+    return true;
+  });
+}
+
+void Proposer::resume_jobs() {
+  const auto reader = context_.store.make_reader();
+  const ReadSnapshot snapshot = reader->open();
+  for (const std::uint64_t job : open_jobs(snapshot.rows())) {
+    Proposal proposal;
+    proposal.command.body = ContinueJob{job};
+    proposal.encoded = api::encode_record(proposal.command);
+    proposal.office = context_.term();
+    proposal.rows = command_rows_max;
+    enqueue(std::move(proposal));
+  }
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,49 @@
+#pragma once
+
+/// Connects the Raft core's view of the disk (raft/core/disk_health.h) to the server. It tells the
+/// core about free space and page faults, holds checkpoints back while the state is ahead of the
+/// log, and reports a sick disk and a hand-over in the log and the metrics. Main thread.
+
+#include <cstdint>
+
+#include "base/run/file.h"
+#include "daemon/core/replica/context.h"
+
+namespace conclave::daemon {
+
+/// What a thread has used since it started.
+struct ThreadTimes {
+  Nanos elapsed{};
+  Nanos runnable{};  ///< Running, or waiting for a core.
+  std::uint64_t major_faults = 0;
+};
+
+/// For how long page faults blocked the thread between two ticks. It may sleep for `tick` by
+/// itself, and time for which it was busy or starved of CPU says nothing about the disk.
+Nanos time_blocked(const ThreadTimes& before, const ThreadTimes& after, Nanos tick);
+
+class DiskWatch {
+ public:
+  DiskWatch(ReplicaContext& context, Metrics& metrics);
+
+  /// Ticks the host.
+  void tick(raft::DiskSpace space);
+  /// Call it before entries up to `through` are applied.
+  void will_apply(raft::Index through);
+
+ private:
+  ThreadTimes thread_times();
+  void report();
+  void report_hand_over();
+  std::uint64_t longest_wait_ms() const;
+  Nanos tick_length() const;
+
+  ReplicaContext& context_;
+  Descriptor scheduler_statistics_;  ///< Of the main thread.
+  ThreadTimes last_tick_;
+  bool was_slow_ = false;
+  Gauge& slow_seconds_;
+  Counter& hand_overs_;
+};
+
+}  // namespace conclave::daemon

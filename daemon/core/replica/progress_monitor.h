@@ -1,0 +1,52 @@
+#pragma once
+
+/// Finds out whether this server has the state and keeps up with its cluster, and tells the
+/// ReadGate. On the leader it measures the followers too. Main thread.
+///
+/// Raft tells a follower only of commits that are in its log, which hides the lag of one that needs
+/// a snapshot, or whose disk hung before the leader was elected. So a follower also asks the leader
+/// for its read index once in a while.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "daemon/core/replica/context.h"
+#include "daemon/core/replica/lag_meter.h"
+#include "daemon/core/replica/read_gate.h"
+
+namespace conclave::daemon {
+
+class ProgressMonitor {
+ public:
+  /// All references must outlive this object. `incarnation` is called once there is a host.
+  ProgressMonitor(ReplicaContext& context, ReadGate& reads, Metrics& metrics,
+                  std::function<raft::Incarnation()> incarnation);
+
+  /// Call when the host has started, and after each of its ticks. `is_restoring`: the applier waits
+  /// for a restore, which every server carries out.
+  void observe(bool is_restoring);
+  bool is_follower_behind(const std::string& id) const;
+
+ private:
+  bool has_caught_up(const raft::Node& node) const;
+  void measure_self(const raft::Node& node, bool is_restoring);
+  void measure_followers(const raft::Node& node);
+  Task<void> ask_leader(std::string address);
+
+  ReplicaContext& context_;
+  ReadGate& reads_;
+  const std::function<raft::Incarnation()> incarnation_;
+  Gauge& ready_;
+  std::optional<raft::Index> commit_at_start_;
+  std::optional<raft::Index> first_leader_index_;  ///< The first read index from a leader.
+  raft::Index leader_index_;                       ///< The latest read index from a leader.
+  std::uint64_t asked_tick_ = 0;
+  bool is_asking_ = false;
+  LagMeter own_;
+  std::map<std::string, LagMeter> followers_;  ///< By id.
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,179 @@
+#pragma once
+
+/// The Replica over Raft. This class ticks, announces leadership, and connects its parts:
+///   - Proposer takes commands in, makes log entries of them, and answers with their outcomes;
+///   - Forwarder carries commands to the leader while another server leads;
+///   - ReadGate says when a read may be answered;
+///   - ProgressMonitor finds out whether this server has the state and keeps up;
+///   - Applier applies committed entries to the state;
+///   - PeerCalls answers the other servers while this one leads;
+///   - DiskWatch tells Raft how the disk is doing;
+///   - LogWatch reports a log that is in doubt or has split.
+///
+/// Built before the raft host (it is the host's state machine), started with it:
+///   RaftReplica replica(...); replica.connect(rpc, handlers); replica.begin();
+///   Host host(Node(...), log, replica, peers); replica.start(host); main.run(); replica.stop();
+/// start() may come long after begin(), or never: a server that has no cluster yet lets callers
+/// wait for one up to rpc_hold_timeout. Everything runs on main except propose(),
+/// propose_as_leader(), propose_for_client(), read_permit(), read_permit_now(), progress() and
+/// leader(), which any loop may call.
+///
+/// On a server that does not lead, commands go to the leader, and reads ask it how far this server
+/// must have applied the log. Both are batched: the requests of one loop iteration share a call.
+///   - A command is carried out by the leader that it is sent to, in its present term, or not at
+///     all. A server that does not lead refuses it, and it is offered to the next leader. If the
+///     answer gets lost, a command with a request id is offered again at once. One without is
+///     offered again when the log, which this server applies too, shows that it was not made; if
+///     the log does not show it, the outcome is unknown.
+///   - An outcome is passed on when the leader has applied the command, whether or not this server
+///     has. Default and consistent reads are linearizable on every server, so they show it; a stale
+///     read here right afterwards may not.
+///   - What a leader proposes as such (propose_as_leader()) is carried out in its present term or
+///     not at all.
+///
+/// Disks: each server judges quota and free space for its own disk. While it leads, it refuses
+/// growth and lets deletions pass; it hands over if a majority has space. A follower applies
+/// whatever the leader has committed. If its disk is full all the same, it ends with an error in
+/// its log, and the others keep the quorum. The log writes into segments that exist already, and
+/// free_space_min_bytes keeps room for the next.
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "api/rpc/lasting_calls.h"
+#include "base/run/sleep.h"
+#include "daemon/core/replica/applier.h"
+#include "daemon/core/replica/context.h"
+#include "daemon/core/replica/disk/disk_watch.h"
+#include "daemon/core/replica/disk/log_watch.h"
+#include "daemon/core/replica/peer_calls.h"
+#include "daemon/core/replica/progress_monitor.h"
+#include "daemon/core/replica/proposer.h"
+#include "daemon/core/replica/read_gate.h"
+#include "daemon/core/replica/replica.h"
+#include "raft/host/host.h"
+
+namespace conclave::daemon {
+
+class RaftReplica final : public Replica, public raft::StateMachinePort {
+ public:
+  /// All references outlive the replica. Initialises an empty store.
+  RaftReplica(Loop& main, const Clock& clock, Metrics& metrics, Store& store,
+              const ReplicaOptions& options);
+
+  /// How to reach the leader, and where its calls to this server arrive. Before anybody asks;
+  /// without it this server answers as leader only. Both belong to main.
+  void connect(api::LastingRpc& rpc, api::RpcHandlers& handlers);
+  /// Makes reads depend on this server's readiness (readiness.h). Without it, the server answers
+  /// stale reads from whatever it has. After connect() and before start().
+  void monitor_progress(Metrics& metrics, std::function<raft::Incarnation()> incarnation) {
+    monitor_.emplace(context_, reads_, metrics, std::move(incarnation));
+  }
+  /// Begins to tick, so that deadlines are kept while there is no host.
+  void begin();
+  /// Attaches the host, replays what is committed, and begins if begin() was not called. The host
+  /// outlives stop(). The store's checkpoints cut the host's log from here on:
+  /// Store::on_checkpoint() is taken.
+  void start(raft::Host& host);
+  /// Commands were taken in that have no outcome yet. Main.
+  bool has_proposals() const { return proposer_.count() > 0; }
+  /// Ends ticking and answers everybody who waits that the server is shutting down.
+  void stop();
+  /// Who carries out restore commands; without one, such an entry ends this server. Before start().
+  void set_restorer(Restorer& restorer);
+  void set_observer(ApplyObserver& observer) override { applier_.set_observer(observer); }
+  /// Another state is in the place of the one that was (a snapshot of a later index was installed):
+  /// everybody who waits for a change looks again. Main.
+  void state_replaced() { applier_.state_replaced(); }
+  /// One tick of the host and of all deadlines; the timer's work, public for tests.
+  void tick();
+  /// Adds a listener called on main with the configuration in force: at start(), and when another
+  /// one is appended, applied or rolled back. Before start() only.
+  void on_configuration(std::function<void(const raft::Configuration&)> listener);
+  /// Who sees to it that commands of a higher feature level are admitted one day
+  /// (daemon/services/locks).
+  void on_feature_wanted(std::function<void(std::uint64_t level)> listener) {
+    proposer_.on_feature_wanted(std::move(listener));
+  }
+  /// See Applier::before_changes(). Before start().
+  void before_changes(Applier::Announce announce) { applier_.before_changes(std::move(announce)); }
+  void on_verification(std::function<void()> listener) override {
+    applier_.on_verification(std::move(listener));
+  }
+
+  // Replica
+  Task<Result<Outcome>> propose(Command command) override {
+    return proposer_.propose(std::move(command), false);
+  }
+  Task<Result<Outcome>> propose_as_leader(Command command) override {
+    return proposer_.propose(std::move(command), true);
+  }
+  Task<Result<Outcome>> propose_for_client(Command command, WriteOrigin origin) override {
+    return proposer_.propose(std::move(command), false, std::move(origin));
+  }
+  void forget_agent(const std::string& node_id) override { proposer_.forget_agent(node_id); }
+  Task<Result<ReadPermit>> read_permit(Consistency consistency) override {
+    return reads_.permit(consistency);
+  }
+  bool read_permit_now(Consistency consistency, ReadPermit& permit) override {
+    return reads_.permit_now(consistency, permit);
+  }
+  LeaderInfo leader() const override;
+  std::uint64_t cluster_time_ms() const override;
+  void on_changes(Applier::Listener listener) override;
+  void on_leadership(std::function<void(bool leading)> listener) override;
+  StateProgress progress() const override { return reads_.progress(); }
+  bool is_follower_behind(const std::string& id) const override {
+    return monitor_ && monitor_->is_follower_behind(id);
+  }
+
+  // raft::StateMachinePort
+  std::size_t may_apply(std::span<const raft::Entry> entries) override {
+    return applier_.may_apply(entries);
+  }
+  std::size_t apply(std::span<const raft::Entry> entries) override {
+    disk_.will_apply(entries.back().index);
+    return applier_.apply(entries);
+  }
+  void leadership_changed(raft::Role role, raft::Term term, const raft::NodeId& leader) override;
+  void configuration_changed(const raft::Configuration& configuration) override;
+  void lease_dropped() override { publish_standing(); }
+  void ready_for_proposal() override;
+  void commit_unshared() override;
+
+ private:
+  void schedule_tick();
+  void lose_leadership();
+  void publish_leader();
+  void publish_standing();
+
+  ReplicaContext context_;
+  Proposer proposer_;
+  ReadGate reads_;
+  Applier applier_;
+  PeerCalls peer_calls_;
+  DiskWatch disk_;
+  LogWatch log_watch_;
+  std::optional<ProgressMonitor> monitor_;
+  Timer timer_;
+  Timer share_timer_;
+  bool share_scheduled_ = false;
+  Nanos shared_at_{};                                 ///< When it was last scheduled.
+  Nanos tick_length_{std::chrono::milliseconds(50)};  ///< Until the host says.
+  bool begun_ = false;
+
+  std::vector<std::function<void(bool)>> leadership_listeners_;
+  std::vector<std::function<void(const raft::Configuration&)>> configuration_listeners_;
+
+  /// Guards leader_info_, which main writes and other loops read.
+  mutable std::mutex leader_mutex_;
+  LeaderInfo leader_info_;
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,40 @@
+#pragma once
+
+/// Authorizes commands before write.h proposes them, and records them in the audit log
+/// (audited_changes.cc).
+
+#include <optional>
+#include <vector>
+
+#include "api/acl/grant.h"
+#include "api/acl/ownership.h"
+#include "base/core/result.h"
+#include "daemon/core/command/command.h"
+#include "daemon/core/request/context.h"
+#include "daemon/core/request/requester.h"
+
+namespace conclave::daemon {
+
+/// `denials` is set to the denied operations of a transaction.
+Result<void> check_command(AccessContext& context, const Requester& requester,
+                           const Command& command, std::vector<TxnError>& denials);
+
+/// Returns one error per denied operation of the transaction.
+std::vector<TxnError> permission_errors(AccessContext& context, const api::Grant& grant,
+                                        const Txn& txn);
+
+/// Removes the transaction results that the token may not read. Returns true if it removed any.
+bool hide_results(const api::Grant& grant, Outcome& outcome);
+
+// These update the request's audit entry, and do nothing if auditing is off.
+/// Records the command's changes. Called before authorization.
+void note_changes(const Requester& requester, const CommandBody& body);
+/// Records that the request was denied.
+void note_refusal(const Requester& requester);
+/// Records the command's revision, if it changed anything.
+void note_outcome(const Requester& requester, const Result<Outcome>& outcome);
+
+/// Who owns the IDs on a node of the catalog. `rows` must outlive the result.
+api::Owners owners_on(const ReadRows& rows, const std::string& node);
+
+}  // namespace conclave::daemon

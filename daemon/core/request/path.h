@@ -1,0 +1,67 @@
+#pragma once
+
+/// The path of a client's request on a server. HTTP, etcd and ZooKeeper all take these steps:
+///
+///   1. The protocol decodes the request and describes its client as a Requester.
+///   2. begin_request() identifies the client, counts the request in its account, sheds load,
+///      applies rate limits and begins the audit entry.
+///   3. The request waits for its client's turn on the loop.
+///   4. authorize() runs the protocol's permission check, and catches up before a denial.
+///   5. A read waits in await_barrier() (read.h). A write goes through commit() (write.h), which
+///      checks quotas and proposes. Both drop a request whose client no longer waits.
+///   6. The protocol maps the Error by its code and reason, finishes the audit entry, and responds.
+
+#include <string>
+#include <string_view>
+
+#include "api/admission/admission.h"
+#include "daemon/core/request/context.h"
+#include "daemon/core/request/requester.h"
+
+namespace conclave {
+class ClientConnection;  ///< base/run/sharing/client_connection.h
+}
+
+namespace conclave::daemon {
+
+/// The name under which the client is rate-limited, audited and recorded in the history: its
+/// identity, or the AccessorID of its token. "" if it has neither.
+std::string identify(AccessContext& context, const Requester& requester);
+
+struct Arrival {
+  ClientConnection* connection = nullptr;  ///< nullptr = another node forwarded the request.
+  bool is_vital = false;                   ///< The value of Flow::is_vital.
+  std::string user = {};  ///< It names the account of a client that has logged in without a token.
+};
+
+/// Takes step 2 for every port, and sets Requester::flow. The account is named by identify(), or
+/// else by the client's user, certificate or address. The clients on an agent's own host share that
+/// agent's name. `describe` is called only if the request may be refused or audited, and leaves the
+/// client's fields to this function.
+api::Admitted begin_request(AccessContext& context, Requester& requester, const Arrival& arrival,
+                            FunctionRef<api::Call()> describe);
+/// Like begin_request(), for pings and health probes, which are never refused or audited.
+void begin_probe(AccessContext& context, Requester& requester, const Arrival& arrival);
+
+/// True if the request may use the loop now (base/run/sharing/scheduler.h). Ask before each step
+/// that can take long, and again after each wait. await_barrier() does so by itself.
+bool try_turn(AccessContext& context, const Requester& requester);
+/// Waits until then. Fails if the client has stopped waiting meanwhile.
+Task<Result<void>> await_turn(AccessContext* context, const Requester* requester);
+
+/// Returns when this server knows every token and permission that existed before the call. It
+/// applies what the leader has committed, unless `mode` is stale. In a secondary datacenter it also
+/// waits for the copy of a token that the primary knows. Without a leader it fails with
+/// ErrorCode::no_leader, because clients take a denial as final.
+Task<Result<void>> catch_up(AccessContext* context, const Requester* requester,
+                            Consistency mode = Consistency::standard);
+
+/// Runs `check`. If that fails, catches up and runs it again. Await it at once, because `check` is
+/// borrowed.
+Task<Result<void>> authorize(AccessContext* context, const Requester* requester,
+                             FunctionRef<Result<void>()> check);
+/// Authorizes a request that needs write permission on one resource.
+Task<Result<void>> authorize_write(AccessContext* context, const Requester* requester,
+                                   api::Resource resource, std::string name = {});
+
+}  // namespace conclave::daemon

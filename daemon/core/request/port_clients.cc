@@ -1,0 +1,53 @@
+#include "daemon/core/request/port_clients.h"
+
+#include <mutex>
+
+namespace conclave::daemon {
+namespace {
+
+struct PortClientTable {
+  std::mutex mutex;
+  std::map<PortClient, std::int64_t> connections;  ///< Guarded by the mutex.
+};
+
+PortClientTable& port_client_table() {
+  static PortClientTable table;
+  return table;
+}
+
+}  // namespace
+
+std::shared_ptr<const PortClient> hold_port_client(PortClient client) {
+  PortClientTable& table = port_client_table();
+  const std::lock_guard lock(table.mutex);
+  if (table.connections.size() >= port_clients_max && !table.connections.contains(client))
+    return std::make_shared<const PortClient>(std::move(client));
+  const auto entry = table.connections.try_emplace(std::move(client)).first;
+  ++entry->second;
+  return {&entry->first, [&table, entry](const PortClient*) {
+            const std::lock_guard releasing(table.mutex);
+            if (--entry->second == 0) table.connections.erase(entry);
+          }};
+}
+
+std::vector<std::pair<PortClient, std::int64_t>> port_clients() {
+  PortClientTable& table = port_client_table();
+  const std::lock_guard lock(table.mutex);
+  return {table.connections.begin(), table.connections.end()};
+}
+
+void EtcdConnections::note_call(const std::shared_ptr<ClientConnection>& connection,
+                                const std::string& address, const std::string& token) {
+  // Only the first bytes of a longer text are kept, because it is no token either way.
+  constexpr std::size_t token_bytes_max = 1024;
+  const std::string_view kept = std::string_view(token).substr(0, token_bytes_max);
+  Held& held = held_[connection->flow().connection];
+  if (held.client != nullptr && held.client->token == kept) return;
+  held = {connection, hold_port_client({.address = address, .token = std::string(kept)})};
+}
+
+void EtcdConnections::sweep() {
+  std::erase_if(held_, [](const auto& entry) { return entry.second.connection.expired(); });
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,39 @@
+#include "daemon/core/request/removal_wait.h"
+
+#include <utility>
+
+#include "base/run/sleep.h"
+#include "daemon/core/request/contact.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/tables/jobs.h"
+
+namespace conclave::daemon {
+
+Result<bool> RemovalWait::has_ended(const ReadRows& rows, Nanos now) {
+  if (!rows.get(job_key(job_))) return true;
+  const std::uint64_t revision = stored_revision(rows);
+  if (std::exchange(revision_, revision) != revision) moved_at_ = now;
+  if (now - moved_at_ >= patience_) return std::unexpected(cut_off_error());
+  return false;
+}
+
+Counter& waiting_reads(Metrics& metrics) {
+  return metrics.counter("conclave.removals.waiting_reads",
+                         "Reads that waited for an unfinished removal");
+}
+
+Task<Result<void>> await_removal(Loop* loop, Reader* reader, RemovalWait wait) {
+  for (;;) {
+    co_await sleep_for(*loop, RemovalWait::poll_interval);
+    const Result<bool> ended = wait.has_ended(reader->open().rows(), system_clock().boot_now());
+    if (!ended) co_return std::unexpected(ended.error());
+    if (*ended) co_return Result<void>();
+  }
+}
+
+Task<Result<void>> await_removal(AccessContext* context, std::uint64_t job) {
+  waiting_reads(context->metrics).add();
+  return await_removal(&context->loop, &Guard::open(context->reader), RemovalWait(job));
+}
+
+}  // namespace conclave::daemon

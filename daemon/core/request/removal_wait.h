@@ -1,0 +1,40 @@
+#pragma once
+
+/// How a read waits for a removal that it has met (daemon/core/tables/removal_guard.h). Any loop.
+
+#include <chrono>
+#include <cstdint>
+
+#include "base/run/loop.h"
+#include "base/run/metrics.h"
+#include "daemon/core/request/context.h"
+#include "daemon/core/store/store.h"
+
+namespace conclave::daemon {
+
+class RemovalWait {
+ public:
+  static constexpr Nanos poll_interval = std::chrono::milliseconds(5);
+  /// As long as a request waits for a leader.
+  static constexpr Nanos default_patience = std::chrono::seconds(7);
+
+  explicit RemovalWait(std::uint64_t job, Nanos patience = default_patience)
+      : job_(job), patience_(patience) {}
+
+  /// Fails with ErrorCode::no_leader once this server has applied nothing for `patience`.
+  Result<bool> has_ended(const ReadRows& rows, Nanos now);
+
+ private:
+  std::uint64_t job_;
+  Nanos patience_;
+  std::uint64_t revision_ = 0;
+  Nanos moved_at_{};
+};
+
+Counter& waiting_reads(Metrics& metrics);
+
+Task<Result<void>> await_removal(Loop* loop, Reader* reader, RemovalWait wait);
+/// This overload also counts the read.
+Task<Result<void>> await_removal(AccessContext* context, std::uint64_t job);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,68 @@
+#pragma once
+
+/// Carries the changes of applied batches from the main loop to other loops, in order. The main
+/// loop appends each ChangeSet once to a list that all receivers walk without a lock.
+///
+/// A snapshot on another thread shows a batch before that thread is woken for it. So a ChangeSet is
+/// appended before its batch becomes visible, and a receiver can always catch up with a snapshot.
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "base/run/loop.h"
+#include "daemon/core/state/change_set.h"
+
+namespace conclave::daemon {
+
+class ChangeRelay {
+  struct Link;
+
+ public:
+  /// It is constructed before any loop runs, and destroyed after they have ended.
+  class Receiver {
+   public:
+    using Listener = std::function<void(const ChangeSet&)>;
+
+    /// `listener` gets all later changes, on `loop`.
+    Receiver(ChangeRelay& relay, Loop& loop, Listener listener);
+    ~Receiver();
+    Receiver(const Receiver&) = delete;
+    Receiver& operator=(const Receiver&) = delete;
+
+    // The receiver's loop. Inside the listener, these do nothing.
+    /// Delivers the changes of every write that has been acknowledged.
+    void catch_up() { catch_up_with(relay_.released_.load(std::memory_order_acquire)); }
+    /// Delivers the changes up to a snapshot's applied index.
+    void catch_up_with(std::uint64_t index);
+
+   private:
+    friend class ChangeRelay;
+
+    ChangeRelay& relay_;
+    Loop& loop_;
+    const Listener listener_;
+    std::shared_ptr<const Link> delivered_;
+    bool is_delivering_ = false;
+    std::atomic<bool> is_woken_ = false;
+  };
+
+  explicit ChangeRelay(Loop& main);
+
+  // The main loop.
+  /// Call it before the batch that ends at this log index becomes visible.
+  void append(std::uint64_t index, std::shared_ptr<const ChangeSet> changes);
+  /// Call it when that batch is visible, and before its writes are acknowledged. Receivers on the
+  /// main loop get it at once. The others get it before any handler that main posts to them later.
+  void release();
+
+ private:
+  Loop& main_;
+  std::shared_ptr<Link> last_;
+  std::atomic<std::uint64_t> released_ = 0;
+  std::vector<Receiver*> receivers_;
+};
+
+}  // namespace conclave::daemon

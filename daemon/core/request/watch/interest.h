@@ -1,0 +1,24 @@
+#pragma once
+
+/// The changes that can affect a query's result.
+
+#include <initializer_list>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "daemon/core/state/change_set.h"
+
+namespace conclave::daemon {
+
+/// Any of these topics, or any KV key below a prefix.
+struct Interest {
+  std::vector<Topic> topics;
+  std::vector<std::string> key_prefixes;
+};
+
+/// Builds an Interest in one topic, or in any of several tables.
+Interest wait_for(TopicKind kind, std::string_view name);
+Interest wait_for_tables(std::initializer_list<TopicKind> kinds);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,199 @@
+#include "daemon/core/request/write.h"
+
+#include <chrono>
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "base/core/host_port.h"
+#include "base/core/text.h"
+#include "base/run/metric_families.h"
+#include "base/run/random.h"
+#include "base/run/sleep.h"
+#include "daemon/core/quota/advice.h"
+#include "daemon/core/request/authorization/command_permissions.h"
+#include "daemon/core/request/authorization/permissions.h"
+#include "daemon/core/request/key_quotas.h"
+#include "daemon/core/request/path.h"
+#include "daemon/core/request/read.h"
+#include "daemon/core/request/size_limits.h"
+#include "daemon/core/state/commands.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/tables/nodes.h"
+
+namespace conclave::daemon {
+
+namespace {
+
+/// A client's request ID cannot contain this character.
+constexpr char request_id_separator = '\n';
+constexpr Nanos feature_wait_max = std::chrono::seconds(5);
+constexpr Nanos feature_poll_interval = std::chrono::milliseconds(50);
+
+/// Whether the command needs an on-demand feature level that the cluster has not reached.
+bool is_too_new(AccessContext& context, const Command& command) {
+  const std::uint64_t needed = command.feature_level();
+  return needed >= locks_level && feature_level(whole_state(context).rows()) < needed;
+}
+
+/// Proposes a command that needs a higher feature level. The leader rejects it until it has checked
+/// that all servers support that level, so this function retries.
+Task<Result<Outcome>> propose_new(AccessContext* context, Command command, WriteOrigin origin) {
+  const Nanos give_up = context->clock.boot_now() + feature_wait_max;
+  for (;;) {
+    const bool is_last = !is_too_new(*context, command) || context->clock.boot_now() >= give_up;
+    auto outcome = co_await Guard::open(context->replica).propose_for_client(command, origin);
+    if (is_last || outcome || outcome.error().code != ErrorCode::failed) co_return outcome;
+    co_await sleep_for(context->loop, feature_poll_interval);
+  }
+}
+
+Task<Result<Outcome>> propose(AccessContext* context, Command&& command, WriteOrigin origin = {}) {
+  if (is_too_new(*context, command) && command.feature_level() <= automatic_level_max)
+    return propose_new(context, std::move(command), std::move(origin));
+  return Guard::open(context->replica).propose_for_client(std::move(command), std::move(origin));
+}
+
+Result<Outcome> refusal_or(Result<Outcome> outcome) {
+  if (outcome.has_value() && !outcome->error.empty()) {
+    const ErrorCode code = outcome->is_conflict ? ErrorCode::conflict : ErrorCode::failed;
+    outcome = fail(code, outcome->reason, std::move(outcome->error));
+  }
+  return outcome;
+}
+
+/// Names the node that the client asked, and the client's address if it is on another host. An
+/// agent's own writes to the catalog have no author.
+std::string author_without_token(const Requester& requester, const CommandBody& body) {
+  const std::string& address = requester.address;
+  if (requester.node.empty()) return address;
+  if (is_loopback(address)) return requester.node;
+  if (!address.empty()) return address + "@" + requester.node;
+  // The client of a UNIX socket has no address either.
+  const Txn* const txn = body_as<Txn>(body);
+  const bool writes_keys = body_as<KvOp>(body) != nullptr || (txn != nullptr && !txn->ops.empty());
+  return writes_keys ? requester.node : "";
+}
+
+/// Prefixes the request ID with its author, so that two tokens using the same ID do not get each
+/// other's outcomes. Requires feature level release_0_3_level: older servers do not add the prefix,
+/// so a retry through one of them would be applied twice.
+void scope_request_id(AccessContext& context, Command& command) {
+  if (command.request_id.empty() || command.request_id.contains(request_id_separator)) return;
+  if (!context.settings->acl.enabled) return;
+  if (feature_level(whole_state(context).rows()) < release_0_3_level) return;
+  command.request_id = command.by + request_id_separator + command.request_id;
+}
+
+Result<QuotaCharge> charge_quotas(AccessContext& context, KeyQuotas* quotas, Command& command) {
+  if (quotas == nullptr) return QuotaCharge{};
+  const auto state = whole_state(context);
+  // A repeated request only fetches its outcome, so it passes even at a full quota.
+  if (!command.request_id.empty() && stored_outcome(state.rows(), command.request_id))
+    return QuotaCharge{};
+  auto* const tree = std::get_if<Boxed<ZkCommand>>(&command.body);
+  auto* const batch = tree == nullptr ? nullptr : std::get_if<ZkWrites>(&(**tree).change);
+  if (batch == nullptr) return quotas->admit(state.rows(), command.body, command.by);
+  return quotas->admit_each(state.rows(), *batch);
+}
+
+/// The leader knows only that the state is full. This server adds what fills it.
+void add_space_advice(const Metrics& metrics, Error& error) {
+  const auto by_keyspace = [&metrics](const char* gauge) {
+    std::map<std::string, double> sizes;
+    for (const GaugeReading& one : read_series(metrics, gauge))
+      sizes[one.labels.front().value] = one.value;
+    return sizes;
+  };
+  const SpaceAdvice advice =
+      space_advice({by_keyspace(keyspace_bytes_gauge), by_keyspace(keyspace_keys_gauge)},
+                   metrics.gauge_value("conclave.state.bytes"));
+  error.message += ". " + advice.finding + " Run `" + std::string(advice.command) + "`";
+}
+
+/// Audits the outcome, and removes the transaction results that the requester may not read.
+Result<Outcome> shown_to(AccessContext& context, const Requester& requester,
+                         Result<Outcome> outcome) {
+  if (!outcome && outcome.error().reason == Reason::no_space)
+    add_space_advice(context.metrics, outcome.error());
+  note_outcome(requester, outcome);
+  outcome = refusal_or(std::move(outcome));
+  if (!outcome.has_value() || !context.settings->acl.enabled) return outcome;
+  if (outcome->results.empty() && outcome->catalog_results.empty()) return outcome;
+  if (const auto cached = grant_now(context, requester)) {
+    hide_results(*cached->grant, *outcome);
+  } else {
+    outcome->results.clear();
+    outcome->catalog_results.clear();
+  }
+  return outcome;
+}
+
+}  // namespace
+
+Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester, Command command,
+                             CommitOptions options) {
+  if (requester == as_server) co_return refusal_or(co_await propose(context, std::move(command)));
+  if (!options.is_any_size) CONCLAVE_CO_TRY(check_sizes(*context->settings, command.body));
+  note_changes(*requester, command.body);
+  if (context->settings->acl.enabled && !options.is_authorized) {
+    std::vector<TxnError> denials;
+    const auto allowed = co_await authorize(
+        context, requester, [&] { return check_command(*context, *requester, command, denials); });
+    if (!allowed && allowed.error().code == ErrorCode::denied && !denials.empty())
+      co_return Outcome{.txn_errors = std::move(denials)};
+    CONCLAVE_CO_TRY(allowed);
+  }
+  command.by = identify(*context, *requester);
+  if (command.by.empty()) command.by = author_without_token(*requester, command.body);
+  scope_request_id(*context, command);
+  // A reload may replace the settings while the command is under way.
+  const std::shared_ptr<KeyQuotas> quotas = context->settings->key_quotas;
+  CONCLAVE_CO_TRY_ASSIGN(const QuotaCharge charge, charge_quotas(*context, quotas.get(), command));
+  auto outcome = co_await propose(context, std::move(command),
+                                  {requester->cancellation, requester->flow, options.place});
+  if (quotas != nullptr) quotas->settle(charge, outcome);
+  co_return shown_to(*context, *requester, std::move(outcome));
+}
+
+std::string server_request_id() { return request_id_separator + random_uuid(); }
+
+Task<Result<void>> raise_feature_level(AccessContext* context, std::uint64_t level) {
+  // Both commands change nothing, and need the level.
+  static_assert(ReportChecks::feature_level() == automatic_level_max);
+  Command demand{.body = ReportChecks{}};
+  if (level > automatic_level_max) demand.body = SetHistory::demand();
+  const auto outcome = co_await propose_new(context, std::move(demand), {});
+  if (!outcome && outcome.error().code != ErrorCode::failed) {
+    co_return std::unexpected(outcome.error());
+  }
+  // A leader running an older release may commit this without reaching our feature level.
+  const Nanos give_up = context->clock.boot_now() + feature_wait_max;
+  while (outcome && context->clock.boot_now() < give_up) {
+    if (feature_level(whole_state(*context).rows()) >= level) {
+      co_return Result<void>();
+    }
+    co_await sleep_for(context->loop, feature_poll_interval);
+  }
+  co_return fail(ErrorCode::failed,
+                 "cannot raise the feature level: a server runs an older version or is "
+                 "unreachable. Run `conclave doctor` to find it");
+}
+
+Task<std::string> name_conflict(AccessContext* context, const Requester* requester,
+                                std::string name, std::string id) {
+  std::string conflict;
+  // Check again after a read barrier: the name may just have been reassigned to this node.
+  for (const bool is_last : {false, true}) {
+    if (is_last && !co_await await_barrier(context, requester, api::ReadOptions{})) break;
+    const auto holder = find_node(whole_state(*context).rows(), name);
+    if (!holder || holder->id.empty() || equal_ignoring_case(holder->id, id)) co_return "";
+    conflict = "Node name " + name + " is reserved by node " + holder->id + " with name " +
+               holder->node + " (" + holder->address + "): node " + id + " needs another one";
+  }
+  co_return conflict;
+}
+
+}  // namespace conclave::daemon

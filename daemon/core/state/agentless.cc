@@ -1,0 +1,160 @@
+#include "daemon/core/state/agentless.h"
+
+#include <set>
+#include <utility>
+
+#include "api/model/agentless.h"
+#include "base/core/assert.h"
+#include "base/core/printable.h"
+#include "base/core/text.h"
+#include "daemon/core/state/catalog.h"
+#include "daemon/core/state/check.h"
+#include "daemon/core/state/commands.h"
+#include "daemon/core/state/node.h"
+#include "daemon/core/state/removal.h"
+#include "daemon/core/state/service.h"
+#include "daemon/core/tables/check_definitions.h"
+#include "daemon/core/tables/checks.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/core/tables/row.h"
+#include "daemon/core/tables/services.h"
+
+namespace conclave::daemon {
+namespace {
+
+std::string ensure_agentless_node(Step& step, const std::string& datacenter) {
+  if (has_agentless_node(step.rows())) return {};
+  if (is_agentless_name_taken(step.rows()))
+    return "Services without an agent need the node name \"agentless\", which another node has";
+  return ensure_node(step, {.id = std::string(api::agentless_node_id),
+                            .node = std::string(api::agentless_node),
+                            .datacenter = datacenter});
+}
+
+/// Registering again must not make a healthy check flap.
+void keep_result(const ReadRows& rows, api::HealthCheck& check) {
+  const auto before = find_check(rows, check.node, check.check_id);
+  if (!before) return;
+  check.status = before->status;
+  check.output = before->output;
+}
+
+bool has_overtaken(const api::NodeService& holder, const api::NodeService& wanted) {
+  return wanted.modify_index != 0 && holder.modify_index >= wanted.modify_index &&
+         (holder.service != wanted.service || holder.address != wanted.address);
+}
+
+void put_check_definition(Step& step, const api::CheckDefinition& definition) {
+  const std::string key = check_definition_key(definition.id);
+  const std::string row = api::encode_record(definition);
+  const bool is_new = step.rows().get(key) != row;
+  if (is_new) step.put(key, row);
+  if (definition.ttl > Nanos::zero()) {
+    step.check_renewed(api::agentless_node, definition.id);
+  } else if (is_new) {
+    step.check_changed(api::agentless_node, definition.id);
+  }
+}
+
+/// Removes the instance's checks that the command replaces, and limits the number of the others.
+std::string trim_checks(Step& step, const Register& command, const std::string& service_id) {
+  std::set<std::string> named;
+  for (const api::HealthCheck& check : command.checks) named.insert(to_lower_ascii(check.check_id));
+  std::size_t kept = 0;
+  std::size_t seen = 0;
+  visit_rows<CheckRef>(step.rows(),
+                       name_key(Table::checks_by_service, api::agentless_node, service_id),
+                       [&](const CheckRef& ref) {
+                         const bool stays = !command.agentless->replaces_checks ||
+                                            named.contains(to_lower_ascii(ref.id));
+                         if (stays) {
+                           ++kept;
+                         } else {
+                           step.pending().push_back({.kind = RemovalKind::check,
+                                                     .name = ref.node,
+                                                     .second = ref.id,
+                                                     .begun = step.revision()});
+                         }
+                         return ++seen <= 3 * agentless_checks_max;
+                       });
+  if (kept <= agentless_checks_max && seen <= 3 * agentless_checks_max) return {};
+  return "Service " + in_quotes(service_id) + " would have more than " +
+         std::to_string(agentless_checks_max) + " checks";
+}
+
+/// False if the report must wait, because a job is removing the check's instance or node. A write
+/// would make the check newer than that removal, which would then keep it.
+bool apply_report(Step& step, const CheckReport& report) {
+  auto check = find_check(step.rows(), report.node, report.check_id);
+  if (!check || definition_version(step.rows(), *check) != report.version) return true;
+  Removal removal{.kind = RemovalKind::service,
+                  .name = check->node,
+                  .second = check->service_id,
+                  .begun = step.revision()};
+  if (is_being_removed(step.rows(), removal)) return false;
+  if (report.deregisters) {
+    if (check->status == "critical" && !check->service_id.empty())
+      step.pending().push_back(std::move(removal));
+    return true;
+  }
+  check->status = report.status;
+  check->output = report.output;
+  return ensure_check(step, *check).empty();
+}
+
+}  // namespace
+
+std::string check_ids_objection(const ReadRows& rows, const Register& command) {
+  for (const api::HealthCheck& check : command.checks) {
+    const auto before = find_check(rows, api::agentless_node, check.check_id);
+    if (!before || equal_ignoring_case(before->service_id, check.service_id)) continue;
+    return "Invalid check: CheckID " + in_quotes(check.check_id) +
+           " belongs to another instance; without an agent, IDs are cluster-wide";
+  }
+  return {};
+}
+
+std::string register_agentless(Step& step, Register command) {
+  CONCLAVE_ASSERT(command.agentless.has_value());
+  if (std::string error = check_ids_objection(step.rows(), command); !error.empty()) return error;
+  const std::string node(api::agentless_node);
+  if (std::string error = ensure_agentless_node(step, command.node.datacenter); !error.empty())
+    return error;
+  bool has_moved = false;  // Results for the old address say nothing about the new one.
+  if (command.service) {
+    if (std::string error = complete_service(*command.service); !error.empty()) return error;
+    const auto before = find_service(step.rows(), node, command.service->id);
+    if (before && step.has_atomic_steps()) {
+      if (has_overtaken(*before, *command.service)) return std::string(id_just_taken);
+      has_moved = before->address != command.service->address;
+    }
+    ensure_service(step, node, *command.service);
+  }
+  for (api::HealthCheck& check : command.checks) {
+    if (std::string error = complete_check(check, node); !error.empty()) return error;
+    if (!has_moved) keep_result(step.rows(), check);
+    if (std::string error = ensure_check(step, check); !error.empty()) return error;
+  }
+  const auto& definitions = command.agentless->definitions;
+  for (const api::CheckDefinition& definition : definitions) put_check_definition(step, definition);
+  if (command.service) return trim_checks(step, command, command.service->id);
+  // Maintenance has no definition, and is always possible.
+  return definitions.empty() ? "" : trim_checks(step, command, definitions.front().service_id);
+}
+
+void renew_external_ttl(Step& step, const api::HealthCheck& check) {
+  if (!check.definition.ttl.empty() && definition_version(step.rows(), check))
+    step.check_renewed(check.node, check.check_id);
+}
+
+Outcome apply(const ReportChecks& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
+  Step step(rows, time);
+  Outcome outcome{.done = true};
+  for (const CheckReport& report : command.reports) {
+    if (!step.has_room() || !apply_report(step, report)) outcome.done = false;
+    run_removals(step);
+  }
+  return step.finish(std::move(outcome), changes);
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,34 @@
+#pragma once
+
+/// What Register, Deregister and transactions do to the catalog has in common: what a request must
+/// say, and one operation of a transaction.
+
+#include <expected>
+#include <string>
+
+#include "daemon/core/command/command.h"
+#include "daemon/core/state/step.h"
+
+namespace conclave::daemon {
+
+/// What is wrong with a node's id, or "".
+std::string id_objection(const std::string& id);
+/// Fill in what may be left out of a service, or of a check of that node; why not, or "".
+std::string complete_service(api::NodeService& service);
+std::string complete_check(api::HealthCheck& check, const std::string& node);
+
+// --- txn_catalog.cc
+
+/// The object that an operation shows, or none after a removal; the caller sets its place. The
+/// error is the text of the transaction's error.
+using CatalogAnswer = std::expected<CatalogResult, std::string>;
+
+/// A get.
+CatalogAnswer read_catalog(const ReadRows& rows, const CatalogOp& op);
+/// Any verb, with all that follows from it. Only the last operation may leave removals to a job.
+CatalogAnswer run_catalog(Step& step, const CatalogOp& op, bool is_last);
+
+/// False after a removal: then the result holds no object.
+bool shows_something(const CatalogResult& result);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,39 @@
+#pragma once
+
+/// What each command on the etcd keyspace does. Every check comes before the first write.
+///
+/// A revision that is too large for one command stays *pending* (revision.h): ContinueJob commands
+/// write the rest of it, so that no command holds up the server. Until the last of them, readers
+/// see the state before it, and other writes of keys are refused as `busy`. Compares of large
+/// ranges take several commands too, but hold up no other write (compares.h).
+
+#include <cstdint>
+
+#include "api/etcd/errors.h"
+#include "daemon/core/command/command.h"
+#include "daemon/core/state/etcd/writer.h"
+#include "daemon/core/tables/etcd/auth.h"
+
+namespace conclave::daemon::etcd {
+
+/// What a client may do. It is checked before a command is proposed, and again when it is applied.
+Checked<Permissions> permissions_of(const ReadRows& rows, const EtcdCaller& caller);
+bool permits(const Permissions& permissions, const ReadRows& rows, const EtcdChange& change);
+
+/// Applies one more slice of the pending revision. Requires: there is one.
+Outcome continue_pending(const ApplyTime& time, Rows& rows, ChangeSet& changes);
+
+// Each may set Outcome::done and EtcdOutcome::branches.
+// keys.cc
+EtcdError apply_change(Writer& writer, const EtcdTxn& txn, Outcome& outcome);
+EtcdError apply_change(Writer& writer, const EtcdCompact& compact, Outcome& outcome);
+EtcdError apply_change(Writer& writer, const EtcdSweep& sweep, Outcome& outcome);
+EtcdError apply_change(Writer& writer, const EtcdGrant& grant, Outcome& outcome);
+EtcdError apply_change(Writer& writer, const EtcdRevoke& revoke, Outcome& outcome);
+EtcdError apply_change(Writer& writer, const EtcdRenew& renew, Outcome& outcome);
+// auth_changes.cc
+EtcdError apply_change(Writer& writer, const EtcdAuthChange& change, Outcome& outcome);
+// import.cc
+EtcdError apply_change(Writer& writer, const EtcdImport& copy, Outcome& outcome);
+
+}  // namespace conclave::daemon::etcd

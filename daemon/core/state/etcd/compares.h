@@ -1,0 +1,41 @@
+#pragma once
+
+/// Evaluates the compares of a transaction in bounded steps, from bounded_steps_level on.
+///
+/// A command reads only a part of a large range. It then stores what it has counted, and the
+/// transaction is refused as `busy`. Its server proposes it again for as long as the client waits,
+/// and each command continues where the last one stopped.
+///
+/// Other clients write meanwhile. A step first corrects the counts by the log entries since the
+/// last step, so the command that completes them knows exactly what the compares yield in the
+/// present. If writers keep the counts from catching up, the scan reserves the keyspace until it
+/// has. So every transaction ends.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "api/etcd/errors.h"
+#include "base/core/thresholds.h"
+#include "daemon/core/state/etcd/writer.h"
+
+namespace conclave::daemon::etcd {
+
+/// A step reads at most this many log entries, and this many keys. A row counts once more for each
+/// KiB.
+inline std::size_t compare_rows_max() { return 8 * thresholds.etcd_step_keys; }
+/// A scan reserves the keyspace after it has been behind for this many steps.
+inline constexpr std::uint64_t late_steps_max = 16;
+/// A reservation ends by itself after this time, in case the client has given up.
+inline constexpr std::uint64_t reservation_ms = 1000;
+/// A scan that has not been used for this time is erased when another one is stored.
+inline constexpr std::uint64_t scan_age_ms_max = 120'000;
+
+/// Like plan_txn(), but it may fail as `busy`. Then Outcome::done says that the compares have made
+/// progress, and that the transaction should be proposed again at once.
+Checked<std::string> plan_in_steps(Writer& writer, const TxnRequest& txn, Outcome& outcome);
+
+/// Whether the transaction would continue a stored scan. It reads no row for ordinary compares.
+bool has_compare_scan(const ReadRows& rows, const TxnRequest& txn);
+
+}  // namespace conclave::daemon::etcd

@@ -1,0 +1,51 @@
+#pragma once
+
+/// Writes one revision of the etcd keyspace. What does not fit into the command that begins it
+/// stays pending, and ContinueJob commands write the rest.
+///
+/// Below bounded_steps_level only the number of deleted keys is limited. From that level on, puts,
+/// bytes and the rows that are only read count too.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "daemon/core/state/etcd/writer.h"
+
+namespace conclave::daemon::etcd {
+
+class RevisionWriter {
+ public:
+  explicit RevisionWriter(Writer& writer)
+      : writer_(writer), revision_(writer.summary().present().revision) {}
+
+  /// Adds an operation to a new revision. No key may be both put and deleted.
+  void put(std::uint64_t sub, const PutRequest& put);
+  void erase(Deletion deletion);
+  /// Completes the new revision, or leaves it pending. Outcome::done says whether it has entries.
+  void finish(Outcome& outcome);
+
+  /// Writes one more slice of the pending revision. Requires: there is one.
+  void resume(Outcome& outcome);
+
+ private:
+  bool is_full() const;
+  void spend(std::size_t key_bytes, std::size_t value_bytes);
+  void write_put(std::uint64_t sub, const PutRequest& put);
+  std::vector<std::string> keys_to_delete(Deletion& deletion, bool& is_complete);
+  bool delete_slice(Deletion& deletion);
+  void write_rest();
+  void store_rest();
+  void conclude(bool is_pending, Outcome& outcome);
+
+  Writer& writer_;
+  const std::int64_t revision_;
+  PendingWrites rest_;
+  bool has_written_ = false;
+  std::size_t keys_ = 0;
+  std::size_t bytes_ = 0;
+  std::size_t passed_ = 0;  ///< Shortened keys that were read, and lie outside of their range.
+};
+
+}  // namespace conclave::daemon::etcd

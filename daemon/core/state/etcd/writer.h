@@ -1,0 +1,76 @@
+#pragma once
+
+/// One command on the etcd keyspace while it is applied. Every write of a key goes through here,
+/// which keeps the log, the rows that point into it and the summary in agreement.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/model/record.h"
+#include "daemon/core/command/command.h"
+#include "daemon/core/state/change_set.h"
+#include "daemon/core/store/rows.h"
+#include "daemon/core/tables/etcd/auth.h"
+#include "daemon/core/tables/etcd/keyspace.h"
+#include "daemon/core/tables/etcd/leases.h"
+
+namespace conclave::daemon::etcd {
+
+class Writer {
+ public:
+  /// `global_revision`: the one that the command gets if it changes anything.
+  Writer(Rows& rows, const ApplyTime& time, std::uint64_t global_revision,
+         std::uint64_t feature_level, ChangeSet& changes);
+
+  const ReadRows& rows() const { return rows_; }
+  Summary& summary() { return summary_; }
+  ChangeSet& changes() { return changes_; }
+  std::uint64_t now_ms() const { return now_ms_; }
+  std::uint64_t global_revision() const { return global_revision_; }
+  bool has_bounded_steps() const { return feature_level_ >= bounded_steps_level; }
+
+  /// The row of a key that exists, without its view.
+  std::optional<KeyHead> find(std::string_view key) const;
+  /// Appends a version of the key, or its deletion if `kv.version` is 0. `before`: what find()
+  /// returns. A place that readers have passed already, which only an import has, replaces the
+  /// key's version without history.
+  void write(Place place, const KeyValueView& kv, const std::optional<KeyHead>& before);
+  /// Erases what the entry replaced, and the entry itself if it is a deletion.
+  void sweep(Place place, const LogEntry& entry);
+
+  /// Creates or replaces a lease, with `remaining_ttl` seconds to live if it is a long one.
+  void start_lease(std::int64_t id, std::int64_t ttl, std::int64_t remaining_ttl);
+  void erase_lease(std::int64_t id);
+
+  /// For the rows that the summary does not count, and for changes to those that exist.
+  template <class Row>
+  void put_record(std::string_view key, const Row& row) {
+    rows_.put(key, api::encode_record(row));
+    mark_changed();
+  }
+  void erase_record(std::string_view key);
+
+  /// Call it after a change to the summary alone.
+  void mark_changed() { is_changed_ = true; }
+  /// Writes the summary. False: the command changed nothing.
+  bool finish();
+
+ private:
+  void add_counted(std::string_view key, std::string_view row);
+  void erase_counted(std::string_view key);
+  void move_between_leases(std::string_view key, std::int64_t from, std::int64_t to);
+
+  Rows& rows_;
+  const std::uint64_t now_ms_;
+  const std::uint64_t global_revision_;
+  const std::uint64_t feature_level_;
+  ChangeSet& changes_;
+  Summary summary_;
+  bool is_changed_ = false;
+};
+
+}  // namespace conclave::daemon::etcd

@@ -1,0 +1,32 @@
+#include "daemon/core/state/restore/counters.h"
+
+#include <algorithm>
+#include <chrono>
+
+namespace conclave::daemon {
+namespace {
+
+/// Four and a half years of the clock.
+constexpr std::uint64_t counter_era = 1ull << 47;
+/// A counter that is ahead by less, about an hour, was set by a server whose clock differs.
+constexpr std::uint64_t counter_skew = 1ull << 32;
+/// A second of the clock.
+constexpr std::uint64_t counter_step = 1ull << 20;
+
+}  // namespace
+
+std::uint64_t revision_floor_at(Nanos unix_now) {
+  constexpr std::chrono::seconds year_2026(1'767'225'600);
+  const auto since = std::chrono::duration_cast<std::chrono::microseconds>(unix_now - year_2026);
+  // Never below what a restore gave before there was a floor.
+  return std::max(static_cast<std::uint64_t>(std::max<std::int64_t>(since.count(), 0)),
+                  2 * restore_revision_step);
+}
+
+std::uint64_t counter_after(std::uint64_t latest, std::uint64_t floor) {
+  const std::uint64_t lead = latest - std::min(latest, floor + counter_skew);
+  const std::uint64_t by_clock = floor + (lead + counter_era - 1) / counter_era * counter_era;
+  return by_clock > latest ? by_clock : latest + counter_step;
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,31 @@
+#pragma once
+
+/// Service instances of the catalog, as parts of a command.
+
+#include <string>
+
+#include "api/model/catalog.h"
+#include "daemon/core/state/step.h"
+
+namespace conclave::daemon {
+
+/// Creates or changes an instance on a registered node; the same as before changes nothing. Checks
+/// that are bound to it follow a change of its name or tags. Those that do not fit are deferred.
+void ensure_service(Step& step, const std::string& node, const api::NodeService& wanted);
+/// Continues with a RemovalKind::service_checks.
+void update_checks(Step& step, Removal work);
+
+/// Whether a job is removing the instance of `work`, or its node.
+bool is_being_removed(const ReadRows& rows, const Removal& work);
+
+/// Raises the index of a service that may have lost its last instance.
+void bump_or_end_service(Step& step, const std::string& service);
+
+/// Removes an instance whose checks are gone already.
+void erase_service(Step& step, const std::string& node, const api::NodeService& service);
+
+/// Whether a job removes a node or an instance, and began below atomic_steps_level. Only such
+/// removals count for is_being_removed().
+bool keeps_newer_checks(const Removal& removal);
+
+}  // namespace conclave::daemon

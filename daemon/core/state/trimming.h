@@ -1,0 +1,39 @@
+#pragma once
+
+/// Keeps the history within its limits, a little with each command. The oldest changes are deleted
+/// from the changes table or moved to their retained prefix
+/// (daemon/core/tables/history/retention.h), which is trimmed by its own limits. A prefix that is
+/// no longer configured is emptied in the same way. Catalog versions are removed after their
+/// changes.
+
+#include <cstdint>
+#include <optional>
+
+#include "api/model/history.h"
+#include "base/core/duration.h"
+#include "daemon/core/command/cluster_commands.h"
+#include "daemon/core/store/rows.h"
+#include "daemon/core/tables/meta.h"
+
+namespace conclave::daemon {
+
+/// Describes the command that triggers the trimming.
+struct TrimOccasion {
+  std::uint64_t revision = 0;  ///< Changes of this revision are never trimmed.
+  /// Changes that the command added; up to a few hundred more are trimmed.
+  std::uint64_t added = 0;
+  Nanos wall_time{};
+  /// Set by TrimHistory: check the age limits now, and free this many bytes in addition.
+  std::optional<std::uint64_t> demanded_bytes = std::nullopt;
+};
+
+/// Returns how many changes it has removed or moved.
+std::uint64_t trim_changes(Rows& rows, Meta& meta, const api::HistoryConfig& config,
+                           const TrimOccasion& occasion);
+
+/// Returns the TrimHistory that the leader should propose now, if changes exceed their age limit,
+/// or if the state uses over three quarters of its quota (0 = none) and the history can shrink.
+std::optional<TrimHistory> trimming_due(const ReadRows& rows, Nanos wall_time,
+                                        std::uint64_t state_bytes, std::uint64_t quota_bytes);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,30 @@
+#pragma once
+
+/// The rules of ZooKeeper's writes, with its order of refusals, and of the other changes.
+
+#include <cstdint>
+#include <expected>
+#include <string_view>
+
+#include "daemon/core/command/command.h"
+#include "daemon/core/state/zookeeper/tree.h"
+
+namespace conclave::daemon::zookeeper {
+
+/// Below bounded_steps_level the end of a session is one command, which holds up the log.
+inline constexpr std::uint64_t session_ephemerals_max = 50'000;
+
+/// An op that fails changes nothing. operations.cc
+std::expected<OpResult, Code> apply_op(Tree& tree, const ZkWrites& batch, const NodeOp& op);
+/// Removes a container or TTL node whose deadline has come. operations.cc
+void end_overdue_node(Step& step, std::string_view path);
+
+/// import.cc
+Outcome apply_change(Tree& tree, const ZkImport& change);
+Outcome apply_change(Tree& tree, const ZkGraft& change);
+Outcome apply_change(Tree& tree, const ZkRestore& change);
+
+/// ZooKeeper's counters have 32 bits, and skip -1, which matches any version.
+std::int64_t next_version(std::int64_t version);
+
+}  // namespace conclave::daemon::zookeeper

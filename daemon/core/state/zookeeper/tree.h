@@ -1,0 +1,142 @@
+#pragma once
+
+/// Changes nodes, and keeps their parents, indexes, deadlines and the summary consistent with them.
+/// It lives for one command, and checks nothing: operations.h has the rules.
+///
+/// A node's row includes its ACL, which may be large. So the tree keeps the nodes that it has read,
+/// and writes each changed row once.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/core/thresholds.h"
+#include "daemon/core/state/step.h"
+#include "daemon/core/state/zookeeper/effect.h"
+#include "daemon/core/store/overlay.h"
+#include "daemon/core/tables/zookeeper/clients.h"
+#include "daemon/core/tables/zookeeper/nodes.h"
+
+namespace conclave::daemon::zookeeper {
+
+/// A client that has removed a container's last child often creates the next at once.
+inline constexpr std::uint64_t container_grace_ms = 1000;
+/// From feature level 9 on, the grace outlasts a restart of that client. A container that has lost
+/// its last child to a deadline gets the short one.
+inline constexpr std::uint64_t container_restart_grace_ms = 60'000;
+
+using SharedAcl = std::shared_ptr<const std::vector<Acl>>;
+
+struct Node {
+  std::string_view path;
+  std::string locator;
+  NodeRow row;
+  std::int64_t granted = 0;        ///< The permissions that the command's client is known to have.
+  SharedAcl shared_acl = nullptr;  ///< For events; nullptr = not made yet.
+  bool is_changed = false;         ///< The stored row is outdated.
+};
+
+class Tree {
+ public:
+  /// Creates the system nodes if the tree was never used.
+  explicit Tree(Step& step);
+  /// Stores the changed nodes and the summary. Call it last.
+  void finish();
+
+  Step& step() { return step_; }
+  /// The rows of nodes may be outdated: use find().
+  const ReadRows& rows() const { return counted_; }
+  TreeSummary& summary() { return summary_; }
+  /// nullptr if there is no such node. It is valid until it is removed, or until the next call of
+  /// limit_memory() or atomically().
+  Node* find(std::string_view path);
+  /// Forgets the nodes that were read, if they are many.
+  void limit_memory();
+
+  /// Whether commands must keep to the limits in cost.h. Older logs are replayed without them.
+  bool is_bounded() const { return step_.meta().feature_level >= bounded_steps_level; }
+  /// The rows that were read and written so far, weighed as in cost.h.
+  std::uint64_t work() const { return counted_.work; }
+  /// The work after which a command stops: command_rows_max, unless a test has shrunk the steps.
+  static std::uint64_t work_max() {
+    return command_rows_max * thresholds.step_rows / StepSizes{}.step_rows;
+  }
+  /// The size of the ACLs that were read and set so far.
+  std::uint64_t acl_bytes() const { return acl_bytes_; }
+
+  /// Events go to this effect from now on. It is valid until the next one is added.
+  Effect& add_effect(Effect::Kind kind);
+  /// Keeps the changes of `work` only if it returns true.
+  void atomically(FunctionRef<bool()> work);
+
+  // Changes by clients. They are stamped with the step's revision, and have events.
+  NodeState create(Node& parent, std::string_view path, NodeRow row, const NodeOp& op);
+  void set_data(Node& node, const NodeOp& op);
+  void remove(Node& parent, Node& node);
+  /// This one has no event.
+  void set_acl(Node& node, std::vector<Acl> acl);
+
+  // Changes of one node, without events. They leave its parent and its session's row alone.
+  void insert(const Node& node, std::string_view data);
+  void update(Node& node, FunctionRef<void(NodeRow&)> change);
+  void erase(const Node& node);
+
+ private:
+  /// A Step as Rows, so that an overlay can be put on it.
+  class StepRows final : public Rows {
+   public:
+    explicit StepRows(Step& step) : step_(step) {}
+    std::optional<std::string_view> get(std::string_view key) const override {
+      return step_.rows().get(key);
+    }
+    void scan(std::string_view from, Visitor visit) const override {
+      step_.rows().scan(from, visit);
+    }
+    void put(std::string_view key, std::string_view row) override { step_.put(key, row); }
+    void erase(std::string_view key) override { step_.erase(key); }
+
+   private:
+    Step& step_;
+  };
+
+  /// Adds up the work that is done on other rows.
+  class CountingRows final : public Rows {
+   public:
+    explicit CountingRows(Rows& first) : below(&first) {}
+    std::optional<std::string_view> get(std::string_view key) const override;
+    void scan(std::string_view from, Visitor visit) const override;
+    void put(std::string_view key, std::string_view row) override;
+    void erase(std::string_view key) override;
+
+    Rows* below;
+    mutable std::uint64_t work = 0;
+  };
+
+  void plant();
+  void store_changed_nodes();
+  void forget_nodes();
+  SharedAcl share(const std::vector<Acl>& acl);
+  void move_deadline(const Node& node, std::uint64_t from_ms, std::uint64_t to_ms);
+  void replace_data(const Node& node, std::uint64_t old_length, std::string_view data);
+  void count_ephemeral(std::uint64_t owner, bool is_added);
+  void announce(EventType type, Node& node);
+
+  Step& step_;
+  StepRows stored_;
+  std::optional<Overlay> overlay_;
+  CountingRows counted_{stored_};
+  std::map<std::string, Node, std::less<>> nodes_;  ///< By path.
+  std::vector<std::string> changed_paths_;
+  std::size_t kept_bytes_ = 0;  ///< Of nodes_.
+  std::uint64_t acl_bytes_ = 0;
+  std::map<std::uint64_t, SharedAcl> acls_;  ///< Those of the events, by a hash.
+  const TreeSummary summary_before_;
+  TreeSummary summary_;
+};
+
+}  // namespace conclave::daemon::zookeeper

@@ -1,0 +1,285 @@
+#include "daemon/core/store/lmdb_rows.h"
+
+#include <fmt/format.h>
+#include <lmdb.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "base/core/assert.h"
+#include "base/core/crc32c.h"
+#include "base/core/text.h"
+#include "base/run/log.h"
+#include "daemon/core/store/damage.h"
+
+namespace conclave::daemon {
+namespace {
+
+/// A row's stored size is trusted only so far before its pieces are read.
+constexpr std::uint64_t reserved_bytes_max = 16 << 20;
+
+MDB_val as_value(std::string_view bytes) { return {bytes.size(), const_cast<char*>(bytes.data())}; }
+
+std::string_view as_view(const MDB_val& value) {
+  return {static_cast<const char*>(value.mv_data), value.mv_size};
+}
+
+[[noreturn]] void die_lmdb(std::string_view doing, const Environment& environment, int code) {
+  const Error error = fail_lmdb(doing, environment.directory(), code).error();
+  if (error.code == ErrorCode::corrupt) die_of_damage(error.message);
+  die("store", error.message);
+}
+
+[[noreturn]] void die_damaged(std::string_view key, const Environment& environment) {
+  die_of_damage(
+      fmt::format("the row with key 0x{} in {}/data.mdb is damaged: checksum mismatch; "
+                  "check the disk (docs/operate/recovery.md)",
+                  encode_hex(key.substr(0, row_key_bytes_max)), environment.directory()));
+}
+
+/// LMDB trusts the sizes in its pages, and a damaged one may reach beyond the file.
+bool fits_in_page(std::string_view key, std::string_view value) {
+  return key.size() <= row_key_bytes_max && value.size() <= lmdb_page_bytes;
+}
+
+std::optional<RowFrame> intact_frame(std::string_view key, std::string_view framed) {
+  return fits_in_page(key, framed) ? read_frame(key, framed) : std::nullopt;
+}
+
+using OwnedCursor = std::unique_ptr<MDB_cursor, decltype(&mdb_cursor_close)>;
+
+/// The pieces of a row are adjacent, and a cursor finds the next one without a search from the
+/// root.
+OwnedCursor open_chunks(const Environment& environment, MDB_txn* txn) {
+  MDB_cursor* cursor = nullptr;
+  const int code = mdb_cursor_open(txn, environment.chunks(), &cursor);
+  if (code != 0) die_lmdb("open a cursor", environment, code);
+  return {cursor, mdb_cursor_close};
+}
+
+}  // namespace
+
+std::optional<std::string_view> RowReading::find(MDB_cursor* cursor, std::string_view key) const {
+  MDB_val mdb_key = as_value(key);
+  MDB_val value{};
+  const int code = mdb_cursor_get(cursor, &mdb_key, &value, MDB_SET);
+  if (code == MDB_NOTFOUND) return std::nullopt;
+  if (code != 0) die_lmdb("find a row", environment_, code);
+  return as_view(value);
+}
+
+std::optional<std::string_view> RowReading::get(std::string_view key) {
+  if (!assembled_.empty() && last_assembled_key_ == key) return assembled_.back();
+  const auto framed = find(cursor_at(key), key);
+  if (!framed) return std::nullopt;
+  if (read_ahead_) read_ahead_->note(framed->data());
+  const RowFrame frame = checked_frame(key, *framed);
+  if (frame.kind == RowKind::in_place) return frame.row;
+  if (!assemble(frame.chunked, assembled_.emplace_back())) die_damaged(key, environment_);
+  last_assembled_key_ = key;
+  return assembled_.back();
+}
+
+void RowReading::forget_assembled_but_last() {
+  while (assembled_.size() > 1) assembled_.pop_front();
+}
+
+void RowReading::scan(std::string_view prefix, std::string_view from, ReadRows::Visitor visit) {
+  const std::size_t place = place_of_cursor(from);
+  cursors_[place].is_scanning = true;
+  MDB_cursor* const cursor = cursors_[place].handle;
+  MDB_val key = as_value(from);
+  MDB_val value{};
+  std::string whole;
+  int code = mdb_cursor_get(cursor, &key, &value, from.empty() ? MDB_FIRST : MDB_SET_RANGE);
+  const auto meet_damage = [this](std::string_view at) {
+    if (!SkipDamagedRows::skips(at.substr(0, row_key_bytes_max))) die_damaged(at, environment_);
+  };
+  // A damaged row without the prefix. If a row with the prefix follows, it was one of them.
+  std::optional<std::string_view> stray;
+  for (; code == 0; code = mdb_cursor_get(cursor, &key, &value, MDB_NEXT)) {
+    if (read_ahead_) read_ahead_->note(value.mv_data);
+    const std::optional<RowFrame> frame = intact_frame(as_view(key), as_view(value));
+    if (!as_view(key).starts_with(prefix)) {
+      if (frame) break;
+      stray = as_view(key);
+      continue;
+    }
+    if (stray) meet_damage(*std::exchange(stray, std::nullopt));
+    if (!frame || (frame->kind == RowKind::chunked && !assemble(frame->chunked, whole))) {
+      meet_damage(as_view(key));
+    } else if (!visit(as_view(key), frame->kind == RowKind::in_place ? frame->row : whole)) {
+      break;
+    }
+  }
+  if (code != 0 && code != MDB_NOTFOUND) die_lmdb("scan rows", environment_, code);
+  cursors_[place].is_scanning = false;
+}
+
+Position RowReading::position() {
+  MDB_val key = as_value("position");
+  MDB_val value{};
+  const int code = mdb_get(txn_, environment_.meta(), &key, &value);
+  if (code != 0) die_lmdb("read the applied position", environment_, code);
+  Result<Position> position = decode_position(as_view(value));
+  if (!position) die("store", position.error().message + " in " + environment_.directory());
+  return *position;
+}
+
+bool RowReading::assemble(const ChunkedRow& row, std::string& out) {
+  out.clear();
+  out.reserve(std::min(row.size, reserved_bytes_max));
+  const OwnedCursor cursor = open_chunks(environment_, txn_);
+  for (std::uint32_t number = 0; number < row.chunk_count(); ++number) {
+    const std::string name = chunk_key(row.chunk_id, number);
+    MDB_val chunk = as_value(name);
+    MDB_val value{};
+    const int code = mdb_cursor_get(cursor.get(), &chunk, &value, MDB_SET);
+    if (code == MDB_NOTFOUND) return false;
+    if (code != 0) die_lmdb("read a row chunk", environment_, code);
+    if (!fits_in_page(name, as_view(value))) return false;
+    if (read_ahead_) read_ahead_->note(value.mv_data);
+    out.append(as_view(value));
+  }
+  return out.size() == row.size && crc32c(out) == row.crc;
+}
+
+RowFrame RowReading::checked_frame(std::string_view key, std::string_view framed) const {
+  const std::optional<RowFrame> frame = intact_frame(key, framed);
+  if (!frame) die_damaged(key, environment_);
+  return *frame;
+}
+
+std::size_t RowReading::place_of_cursor(std::string_view key) {
+  const char table = key.empty() ? '\0' : key.front();
+  auto cursor = std::ranges::find_if(
+      cursors_, [table](const Cursor& one) { return one.table == table && !one.is_scanning; });
+  int code = 0;
+  if (cursor == cursors_.end()) {
+    cursor = cursors_.insert(cursor, {.table = table});
+    code = mdb_cursor_open(txn_, environment_.rows(), &cursor->handle);
+  } else if (std::exchange(cursor->is_outdated, false)) {
+    code = mdb_cursor_renew(txn_, cursor->handle);
+  }
+  if (code != 0) die_lmdb("open a cursor", environment_, code);
+  return static_cast<std::size_t>(cursor - cursors_.begin());
+}
+
+void RowReading::close_cursors() {
+  for (const Cursor& cursor : cursors_) mdb_cursor_close(cursor.handle);
+  cursors_.clear();
+}
+
+void RowReading::outdate_cursors() {
+  for (Cursor& cursor : cursors_) cursor.is_outdated = true;
+}
+
+LmdbRows::LmdbRows(const Environment& environment, MDB_txn* txn, const Position& before)
+    : environment_(environment), txn_(txn), reading_(environment, txn), position_(before) {}
+
+void LmdbRows::put(std::string_view key, std::string_view row) {
+  CONCLAVE_ASSERT(!key.empty() && key.size() <= row_key_bytes_max);
+  const std::uint64_t key_hash = hash64(key);
+  const std::uint64_t hash = hash64(row, key_hash);
+  bytes_written_ += key.size() + row.size();
+  reading_.will_write(key);
+
+  // Framed before the old row goes: `row` may be a view of it.
+  std::uint64_t chunk_id = 0;
+  if (fits_in_place(key, row)) {
+    frame_in_place(framed_, key, row);
+  } else {
+    chunk_id = frame_in_chunks(key, row, hash);
+  }
+
+  MDB_cursor* cursor = reading_.cursor_at(key);
+  MDB_val mdb_key = as_value(key);
+  MDB_val value = as_value(framed_);
+  // A new row is found missing and put into its place by one search.
+  int code = mdb_cursor_put(cursor, &mdb_key, &value, MDB_NOOVERWRITE);
+  if (code == MDB_KEYEXIST) {
+    // With equal sizes the row is overwritten where the cursor stands; MDB_CURRENT with another
+    // size has had bugs (fixed in 0.9.31), and a put on a cursor that stands on the page searches
+    // that page only.
+    const unsigned flags = value.mv_size == framed_.size() ? MDB_CURRENT : 0;
+    remove_old(key, key_hash, as_view(value), chunk_id);
+    value = as_value(framed_);
+    code = mdb_cursor_put(cursor, &mdb_key, &value, flags);
+  }
+  if (code != 0) die_lmdb("write a row", environment_, code);
+  position_.rows += 1;
+  position_.state_hash += hash;
+  reading_.forget_assembled_but_last();
+}
+
+void LmdbRows::erase(std::string_view key) {
+  MDB_cursor* cursor = reading_.cursor_at(key);
+  const auto old = reading_.find(cursor, key);
+  if (!old) return;
+  bytes_written_ += key.size();
+  remove_old(key, hash64(key), *old);
+  const int code = mdb_cursor_del(cursor, 0);
+  if (code != 0) die_lmdb("erase a row", environment_, code);
+  reading_.forget_assembled();
+}
+
+/// Takes a row out of the sums, and its pieces out of the file; the row itself stays to be replaced
+/// or erased.
+void LmdbRows::remove_old(std::string_view key, std::uint64_t key_hash, std::string_view framed,
+                          std::uint64_t reused_id) {
+  const RowFrame frame = reading_.checked_frame(key, framed);
+  position_.rows -= 1;
+  if (frame.kind == RowKind::in_place) {
+    position_.state_hash -= hash64(frame.row, key_hash);
+    return;
+  }
+  position_.state_hash -= frame.chunked.hash;
+  if (frame.chunked.chunk_id == reused_id) return;
+  for (std::uint32_t number = 0; number < frame.chunked.chunk_count(); ++number) {
+    const std::string name = chunk_key(frame.chunked.chunk_id, number);
+    MDB_val chunk = as_value(name);
+    const int code = mdb_del(txn_, environment_.chunks(), &chunk, nullptr);
+    if (code == MDB_NOTFOUND) die_damaged(key, environment_);
+    if (code != 0) die_lmdb("erase a row chunk", environment_, code);
+  }
+}
+
+/// Removing a row's pieces rewrites their pages anyway, so a row that has as many pieces as before
+/// takes their place. That writes no other pages, and leaves no gaps.
+std::uint64_t LmdbRows::frame_in_chunks(std::string_view key, std::string_view row,
+                                        std::uint64_t hash) {
+  ChunkedRow chunked{.size = row.size(), .hash = hash, .crc = crc32c(row)};
+  const auto old = reading_.find(reading_.cursor_at(key), key);
+  const ChunkedRow before = old ? reading_.checked_frame(key, *old).chunked : ChunkedRow();
+  const bool reuses = before.chunk_count() == chunked.chunk_count();
+  chunked.chunk_id = reuses ? before.chunk_id : position_.next_chunk_id++;
+  ChunkCutter cutter(row, chunked);
+  const OwnedCursor cursor = open_chunks(environment_, txn_);
+  for (std::uint32_t number = 0; number < chunked.chunk_count(); ++number) {
+    const std::string name = chunk_key(chunked.chunk_id, number);
+    MDB_val chunk = as_value(name);
+    MDB_val piece{};
+    int code = reuses ? mdb_cursor_get(cursor.get(), &chunk, &piece, MDB_SET) : 0;
+    if (code == MDB_NOTFOUND) die_damaged(key, environment_);
+    piece = as_value(reuses ? cutter.next(piece.mv_size) : cutter.next_to_append(chunk_page_room_));
+    // New ids ascend, so their pieces go to the end: full pages, no search.
+    if (code == 0) code = mdb_cursor_put(cursor.get(), &chunk, &piece, reuses ? 0 : MDB_APPEND);
+    if (code != 0) die_lmdb("write a row chunk", environment_, code);
+  }
+  frame_chunked(framed_, key, chunked);
+  return chunked.chunk_id;
+}
+
+Position LmdbRows::finish(AppliedPosition applied) {
+  close_cursors();
+  position_.applied = applied;
+  const std::string bytes = encode_position(position_);
+  MDB_val key = as_value("position");
+  MDB_val value = as_value(bytes);
+  const int code = mdb_put(txn_, environment_.meta(), &key, &value, 0);
+  if (code != 0) die_lmdb("write the applied position", environment_, code);
+  return position_;
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,136 @@
+#pragma once
+
+/// Rows over an LMDB transaction: framing, checksums, chunks and the state hash, all invisible
+/// above the Rows port. A row with a wrong checksum ends the process (damage.h).
+///
+/// Not thread-safe; used on the thread that owns the transaction.
+
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "daemon/core/store/environment.h"
+#include "daemon/core/store/read_ahead.h"
+#include "daemon/core/store/row_frame.h"
+#include "daemon/core/store/rows.h"
+
+namespace conclave::daemon {
+
+/// The reading that read and write transactions have in common.
+class RowReading {
+ public:
+  RowReading(const Environment& environment, MDB_txn* txn) : environment_(environment), txn_(txn) {}
+  ~RowReading() { close_cursors(); }
+  RowReading(const RowReading&) = delete;
+  RowReading& operator=(const RowReading&) = delete;
+
+  std::optional<std::string_view> get(std::string_view key);
+  /// Only rows with `prefix`. Damage in the row that follows them does not matter.
+  void scan(std::string_view prefix, std::string_view from, ReadRows::Visitor visit);
+  Position position();
+
+  /// The cursor for all keys that begin with the same byte, which are those of a table. Reads and
+  /// commands mostly stay on a few pages of each table, and LMDB searches from the root only if
+  /// the key is not on the cursor's page.
+  MDB_cursor* cursor_at(std::string_view key) { return cursors_[place_of_cursor(key)].handle; }
+  /// Moves the cursor to the key; the bytes that stand there, or nullopt.
+  std::optional<std::string_view> find(MDB_cursor* cursor, std::string_view key) const;
+
+  /// Reads a chunked row whole. False: it is damaged.
+  bool assemble(const ChunkedRow& row, std::string& out);
+  RowFrame checked_frame(std::string_view key, std::string_view framed) const;
+  /// Ends what was handed out of chunked rows.
+  void forget_assembled() { assembled_.clear(); }
+  /// A command reads the row that it replaces several times, so the last one can be kept across
+  /// writes of other keys. will_write() must precede each such write.
+  void forget_assembled_but_last();
+  void will_write(std::string_view key) {
+    if (last_assembled_key_ == key) last_assembled_key_.reset();
+  }
+  /// Before the end of a write transaction.
+  void close_cursors();
+  /// After a read transaction was renewed.
+  void outdate_cursors();
+  /// Only for read transactions: a write transaction lasts for many unrelated reads.
+  void begin_read_ahead() { read_ahead_.emplace(); }
+
+ private:
+  struct Cursor {
+    MDB_cursor* handle = nullptr;
+    char table = 0;
+    bool is_scanning = false;  ///< Its visitor needs another one for the same table.
+    bool is_outdated = false;  ///< It stands in an earlier state.
+  };
+  std::size_t place_of_cursor(std::string_view key);
+
+  const Environment& environment_;
+  MDB_txn* txn_;
+  std::vector<Cursor> cursors_;
+  std::deque<std::string> assembled_;
+  std::optional<std::string> last_assembled_key_;
+  std::optional<ReadAhead> read_ahead_;
+};
+
+/// A read transaction's rows.
+class LmdbReadRows final : public ReadRows {
+ public:
+  LmdbReadRows(const Environment& environment, MDB_txn* txn) : reading_(environment, txn) {
+    reading_.begin_read_ahead();
+  }
+  std::optional<std::string_view> get(std::string_view key) const override {
+    return reading_.get(key);
+  }
+  void scan(std::string_view from, Visitor visit) const override { reading_.scan("", from, visit); }
+  void scan_prefix_from(std::string_view prefix, std::string_view from,
+                        Visitor visit) const override {
+    reading_.scan(prefix, from, visit);
+  }
+  RowReading& reading() const { return reading_; }
+
+ private:
+  mutable RowReading reading_;
+};
+
+/// A write transaction's rows. Keeps the position's sums up to date; finish() writes them.
+class LmdbRows final : public Rows {
+ public:
+  LmdbRows(const Environment& environment, MDB_txn* txn, const Position& before);
+
+  std::optional<std::string_view> get(std::string_view key) const override {
+    return reading_.get(key);
+  }
+  void scan(std::string_view from, Visitor visit) const override { reading_.scan("", from, visit); }
+  void scan_prefix_from(std::string_view prefix, std::string_view from,
+                        Visitor visit) const override {
+    reading_.scan(prefix, from, visit);
+  }
+  void put(std::string_view key, std::string_view row) override;
+  void erase(std::string_view key) override;
+
+  /// Writes the position with this applied position, and closes the cursors. Then the transaction
+  /// may be committed.
+  Position finish(AppliedPosition applied);
+  void close_cursors() { reading_.close_cursors(); }
+  /// Ends what get() handed out of chunked rows.
+  void forget_assembled() const { reading_.forget_assembled(); }
+  std::uint64_t bytes_written() const { return bytes_written_; }
+
+ private:
+  /// `reused_id`: the chunks that the row has taken over, or 0.
+  void remove_old(std::string_view key, std::uint64_t key_hash, std::string_view framed,
+                  std::uint64_t reused_id = 0);
+  /// Returns the id of the chunks.
+  std::uint64_t frame_in_chunks(std::string_view key, std::string_view row, std::uint64_t hash);
+
+  const Environment& environment_;
+  MDB_txn* txn_;
+  mutable RowReading reading_;
+  Position position_;
+  /// Scratch: the row to write, copied so that it may be a view of an old one.
+  std::string framed_;
+  std::size_t chunk_page_room_ = 0;  ///< An estimate for the last page of the chunks.
+  std::uint64_t bytes_written_ = 0;
+};
+
+}  // namespace conclave::daemon

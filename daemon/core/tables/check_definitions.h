@@ -1,0 +1,42 @@
+#pragma once
+
+/// Which checks the cluster runs, and the private table with the definitions of those on the node
+/// `agentless`. No read, stream or history shows that table, because definitions hold credentials.
+/// The checks of external nodes have their definitions in their own rows.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "api/model/agent_check.h"
+#include "api/model/catalog.h"
+#include "daemon/core/store/rows.h"
+
+namespace conclave::daemon {
+
+std::string check_definition_key(std::string_view check_id);
+std::optional<api::CheckDefinition> find_check_definition(const ReadRows& rows,
+                                                          std::string_view check_id);
+
+/// Compares only the name.
+bool is_named_agentless(std::string_view node);
+/// Whether the cluster's own node `agentless` exists.
+bool has_agentless_node(const ReadRows& rows);
+/// Whether a member or another node has that name.
+bool is_agentless_name_taken(const ReadRows& rows);
+
+/// Whether the node has the metadata `external-node = "true"`, and is no member.
+bool is_external_node(const ReadRows& rows, const api::Node& node);
+/// False if the definition is empty, or only names a session.
+bool describes_a_check(const api::HealthCheckDefinition& definition);
+
+/// A number that changes with the check's definition and instance, and when the check is created
+/// again. nullopt: the check has no definition, or is on neither kind of node.
+std::optional<std::uint64_t> definition_version(const ReadRows& rows,
+                                                const api::HealthCheck& check);
+
+/// Whether the result shows no process at all: it sends no heartbeat, or takes no connection.
+bool finds_nothing(const api::HealthCheck& check);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,61 @@
+#pragma once
+
+/// The rows in which a transaction's compares keep their progress while they take several commands
+/// (daemon/core/state/etcd/compares.h). They exist from bounded_steps_level on. Losing one costs
+/// only time, so a restore drops them.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "api/model/field.h"
+#include "daemon/core/tables/etcd/keyspace.h"
+
+namespace conclave::daemon::etcd {
+
+/// What one compare has found in the part of its range that it has read.
+struct CompareTally {
+  std::string last_row = {};  ///< The row key at which that part ends. "" = none, or all.
+  bool is_complete = false;
+  std::uint64_t keys = 0;
+  std::uint64_t failing = 0;  ///< Keys for which the compare does not hold.
+
+  static constexpr auto fields() {
+    using M = CompareTally;
+    return api::FieldTable{api::field(1, "last_row", &M::last_row),
+                           api::field(2, "is_complete", &M::is_complete),
+                           api::field(3, "keys", &M::keys), api::field(4, "failing", &M::failing)};
+  }
+};
+
+/// Its key is a hash of the compares, so transactions with the same compares share it.
+struct CompareScan {
+  std::vector<CompareTally> tallies = {};  ///< In the order of the encoded, distinct compares.
+  Place at = {};                           ///< The tallies describe the keys at this place.
+  std::uint64_t imported = 0;              ///< Summary::imported at that place.
+  std::uint64_t used_ms = 0;               ///< Cluster time of the last step.
+  std::uint64_t late_steps = 0;  ///< Consecutive steps after which `at` was behind the present.
+  bool is_decided = false;       ///< The last step decided a transaction.
+
+  static constexpr auto fields() {
+    using M = CompareScan;
+    return api::FieldTable{
+        api::field(1, "tallies", &M::tallies),       api::field(2, "at", &M::at),
+        api::field(3, "imported", &M::imported),     api::field(4, "used_ms", &M::used_ms),
+        api::field(5, "late_steps", &M::late_steps), api::field(6, "is_decided", &M::is_decided)};
+  }
+};
+
+/// Holds up other transactions until a scan has caught up with their writes.
+struct Reservation {
+  std::string scan = {};       ///< The row key of the CompareScan.
+  std::uint64_t until_ms = 0;  ///< Cluster time.
+
+  static constexpr auto fields() {
+    using M = Reservation;
+    return api::FieldTable{api::field(1, "scan", &M::scan),
+                           api::field(2, "until_ms", &M::until_ms)};
+  }
+};
+
+}  // namespace conclave::daemon::etcd

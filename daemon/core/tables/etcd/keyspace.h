@@ -1,0 +1,218 @@
+#pragma once
+
+/// The rows of the etcd keyspace (docs/internals/formats.md). It has its own keys and revisions.
+///
+/// Every version of a key is one entry of the *log*, in the order of revisions, and a value is
+/// stored nowhere else. A key's row is small and points to its latest entry, and each entry points
+/// to the one before it. A watcher is a position in the log.
+
+#include <algorithm>
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/etcd/cluster.h"
+#include "api/etcd/interval.h"
+#include "api/etcd/kv.h"
+#include "api/model/field.h"
+#include "daemon/core/store/rows.h"
+#include "daemon/core/tables/registry.h"
+
+namespace conclave::daemon::etcd {
+
+using namespace api::etcd;  // NOLINT(google-build-using-namespace): the messages are its vocabulary
+
+/// A position in the log. The state *at* a place is the result of all entries before it.
+struct Place {
+  std::int64_t revision = 0;
+  std::uint64_t sub = 0;
+
+  /// Where the entries of a transaction's operation begin.
+  static Place of_operation(std::int64_t revision, std::uint64_t number) {
+    return {revision, number << 32};
+  }
+  static Place after(std::int64_t revision) { return {revision + 1, 0}; }
+  friend auto operator<=>(const Place&, const Place&) = default;
+  static constexpr auto fields() {
+    using M = Place;
+    return api::FieldTable{api::field(1, "revision", &M::revision), api::field(2, "sub", &M::sub)};
+  }
+};
+
+struct Summary {
+  std::int64_t revision = 1;  ///< The latest one that readers see.
+  std::int64_t compacted = 0;
+  Place swept = {};  ///< The entries before it have erased what they replaced.
+  /// A restore, an import or lack of space left no events before this revision.
+  std::int64_t history_start = 0;
+  std::int64_t pending_revision = 0;  ///< Of a write that takes several commands. 0 = none.
+  std::uint64_t pending_job = 0;      ///< Its id in ContinueJob.
+  std::uint64_t keys = 0;
+  std::uint64_t leases = 0;
+  std::uint64_t rows = 0;                ///< In all tables whose count is `known` in registry.h.
+  std::uint64_t history_bytes = 0;       ///< What compacting everything would free.
+  std::vector<AlarmMember> alarms = {};  ///< Raised by hand.
+  std::uint64_t import_source = 0;       ///< The cluster that was imported last.
+  std::int64_t import_revision = 0;      ///< The highest one of an import under way. 0 = none.
+  std::uint64_t imported = 0;            ///< Entries that imports have written.
+  bool is_first_copy = false;            ///< The import under way has not published a revision yet.
+
+  /// The state that readers see. Entries of a pending delete or of an import may lie beyond it.
+  Place present() const {
+    return pending_revision != 0 ? Place{pending_revision, 0} : Place::after(revision);
+  }
+  /// The earliest state that the rows can still show, and the first event that the log is sure to
+  /// have.
+  Place oldest() const { return std::max(swept, Place{history_start, 0}); }
+  /// The first revision from which a client may watch.
+  std::int64_t first_watchable() const { return std::max(compacted, history_start); }
+  bool is_swept() const { return swept.revision >= first_watchable(); }
+  bool is_importing() const { return import_revision != 0; }
+  /// Whether readers would miss keys of an import. Below feature level 9 is_first_copy is never
+  /// set, and only a copy that is ahead of the keyspace's own revision is recognised.
+  bool lacks_imported_keys() const {
+    return is_first_copy || (import_revision > revision && compacted == revision);
+  }
+  bool has_alarm(AlarmType type) const {
+    return std::ranges::count(alarms, type, &AlarmMember::alarm) > 0;
+  }
+  static constexpr auto fields() {
+    using M = Summary;
+    return api::FieldTable{api::field(1, "revision", &M::revision),
+                           api::field(2, "compacted", &M::compacted),
+                           api::field(3, "swept", &M::swept),
+                           api::field(4, "history_start", &M::history_start),
+                           api::field(5, "pending_revision", &M::pending_revision),
+                           api::field(6, "pending_job", &M::pending_job),
+                           api::field(7, "keys", &M::keys),
+                           api::field(8, "leases", &M::leases),
+                           api::field(9, "rows", &M::rows),
+                           api::field(10, "history_bytes", &M::history_bytes),
+                           api::field(11, "alarms", &M::alarms),
+                           api::field(12, "import_source", &M::import_source),
+                           api::field(13, "import_revision", &M::import_revision),
+                           api::field(14, "imported", &M::imported),
+                           api::field(15, "is_first_copy", &M::is_first_copy)};
+  }
+};
+
+/// Every so many entries of a key are in the table of versions, which bounds the steps back to any
+/// of them.
+inline constexpr std::uint64_t version_index_period = 32;
+
+struct LogEntry {
+  std::string_view key = {};
+  std::string_view value = {};
+  std::int64_t create_revision = 0;
+  std::int64_t version = 0;  ///< 0 = the key was deleted.
+  std::int64_t lease = 0;
+  Place previous = {};               ///< The key's entry before this one. Revision 0 = none.
+  std::uint64_t previous_bytes = 0;  ///< Its size, or 0 if it is a deletion.
+  bool is_indexed = false;
+
+  static constexpr auto fields() {
+    using M = LogEntry;
+    return api::FieldTable{api::field(1, "key", &M::key),
+                           api::field(2, "value", &M::value),
+                           api::field(3, "create_revision", &M::create_revision),
+                           api::field(4, "version", &M::version),
+                           api::field(5, "lease", &M::lease),
+                           api::field(6, "previous", &M::previous),
+                           api::field(7, "previous_bytes", &M::previous_bytes),
+                           api::field(8, "is_indexed", &M::is_indexed)};
+  }
+};
+
+/// The row of a key. When the key is deleted, its row moves to a table of its own, so that reads of
+/// the present never pass deleted keys.
+struct KeyHead {
+  std::string_view long_key = {};  ///< Only if the row's key is shortened.
+  Place latest = {};
+  std::int64_t create_revision = 0;
+  std::int64_t version = 0;
+  std::int64_t lease = 0;
+  std::uint64_t bytes = 0;      ///< Of the latest entry.
+  std::uint64_t unindexed = 0;  ///< Entries since the last one in the table of versions.
+
+  static constexpr auto fields() {
+    using M = KeyHead;
+    return api::FieldTable{api::field(1, "long_key", &M::long_key),
+                           api::field(2, "latest", &M::latest),
+                           api::field(3, "create_revision", &M::create_revision),
+                           api::field(4, "version", &M::version),
+                           api::field(5, "lease", &M::lease),
+                           api::field(6, "bytes", &M::bytes),
+                           api::field(7, "unindexed", &M::unindexed)};
+  }
+};
+
+/// The row of the table of versions, whose key says everything.
+struct VersionMark {
+  static constexpr auto fields() { return api::FieldTable{}; }
+};
+
+struct Deletion {
+  std::string key = {};
+  std::string range_end = {};
+  std::int64_t lease = 0;  ///< Not 0: the lease and its keys, instead of a range.
+  std::uint64_t next_sub = 0;
+  std::string next_row = {};  ///< The row key at which to go on. Set from feature level 9 on.
+
+  static constexpr auto fields() {
+    using M = Deletion;
+    return api::FieldTable{api::field(1, "key", &M::key), api::field(2, "range_end", &M::range_end),
+                           api::field(3, "lease", &M::lease),
+                           api::field(4, "next_sub", &M::next_sub),
+                           api::field(5, "next_row", &M::next_row)};
+  }
+};
+
+struct PendingPut {
+  std::uint64_t sub = 0;
+  PutRequest request = {};
+
+  static constexpr auto fields() {
+    using M = PendingPut;
+    return api::FieldTable{api::field(1, "sub", &M::sub), api::field(2, "request", &M::request)};
+  }
+};
+
+/// What remains to be done in Summary::pending_revision. From feature level 9 on there may be puts,
+/// and several rows with consecutive numbers.
+struct PendingWrites {
+  std::vector<Deletion> deletions = {};
+  std::vector<PendingPut> puts = {};
+
+  bool empty() const { return deletions.empty() && puts.empty(); }
+  static constexpr auto fields() {
+    using M = PendingWrites;
+    return api::FieldTable{api::field(1, "deletions", &M::deletions),
+                           api::field(2, "puts", &M::puts)};
+  }
+};
+
+/// Where clients reach a server, by its node id.
+struct ServerUrl {
+  std::string url = {};
+
+  static constexpr auto fields() { return api::FieldTable{api::field(1, "url", &ServerUrl::url)}; }
+};
+
+std::string summary_key();
+std::string pending_key(std::uint64_t number = 0);
+std::string server_url_key(std::string_view node_id);
+std::string log_key(Place place);
+std::string live_key(std::string_view key);
+std::string deleted_key(std::string_view key);
+std::string version_key(std::string_view key, Place place);
+/// Of a key of the log or of the table of versions.
+Place place_in(std::string_view row_key);
+
+Summary read_summary(const ReadRows& rows);
+/// The key of a row that is found by a name or key of any length, in which case matters.
+std::string named_key(Table table, std::string_view name);
+
+}  // namespace conclave::daemon::etcd

@@ -1,0 +1,45 @@
+#pragma once
+
+/// Decides which operations of a transaction run. All compares, nested ones too, see the state
+/// before the transaction, so this is known before the first write.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "api/etcd/errors.h"
+#include "daemon/core/store/rows.h"
+#include "daemon/core/tables/etcd/keyspace.h"
+#include "daemon/core/tables/etcd/versions.h"
+
+namespace conclave::daemon::etcd {
+
+/// Returns the *branches*: a letter for each transaction that runs, outermost first, 's' if its
+/// compares hold and 'f' if not. Fails if an operation that would run cannot.
+Checked<std::string> plan_txn(const ReadRows& rows, const Summary& summary, const TxnRequest& txn);
+/// Like plan_txn(), but `verdict` says whether a compare holds. If it does not know yet, the plan
+/// fails as `busy`.
+using CompareVerdict = FunctionRef<std::optional<bool>(const Compare&)>;
+Checked<std::string> plan_txn(const ReadRows& rows, const Summary& summary, const TxnRequest& txn,
+                              CompareVerdict verdict);
+
+/// Whether the compare holds for one key of its range.
+bool holds_for(const Compare& compare, const KeyValueView& kv);
+/// Like holds_for(), and reads the key's value if the compare needs it.
+bool holds_for(const Compare& compare, const ReadRows& rows, const Version& found);
+/// A missing key compares as zeros, and has no value.
+bool holds_without_keys(const Compare& compare);
+
+/// Takes the next letter of `branches`. True: the compares held.
+inline bool take_branch(std::string_view& branches) {
+  const bool has_succeeded = branches.starts_with('s');
+  branches.remove_prefix(branches.empty() ? 0 : 1);
+  return has_succeeded;
+}
+
+/// Visits the ranges, puts and deletes that run, in their order.
+void visit_operations(const TxnRequest& txn, std::string_view branches,
+                      FunctionRef<void(const RequestOp&)> visit);
+
+}  // namespace conclave::daemon::etcd

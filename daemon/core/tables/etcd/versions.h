@@ -1,0 +1,61 @@
+#pragma once
+
+/// Reading the etcd keyspace: the keys at any place, and the log.
+///
+/// Entries are read by scans, because a snapshot keeps every large row that get() has returned. If
+/// the rows cut scans short (MeteredRows), results are incomplete, but nothing fails.
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "api/etcd/errors.h"
+#include "daemon/core/store/rows.h"
+#include "daemon/core/tables/etcd/keyspace.h"
+
+namespace conclave::daemon::etcd {
+
+/// One version of a key, without its value. `key` lives for one call of a visitor.
+struct Version {
+  std::string_view key;
+  Place place;
+  std::int64_t create_revision = 0;
+  std::int64_t version = 0;
+  std::int64_t lease = 0;
+
+  KeyValueView with_value(std::string_view value) const {
+    return {key, create_revision, place.revision, version, value, lease};
+  }
+};
+
+inline KeyValueView key_value_of(Place place, const LogEntry& entry) {
+  return {entry.key,     entry.create_revision, place.revision,
+          entry.version, entry.value,           entry.lease};
+}
+
+/// Visits the entries from `from` on, until the visitor returns false.
+void visit_log(const ReadRows& rows, Place from, FunctionRef<bool(Place, const LogEntry&)> visit);
+/// Calls `use` if there is an entry at that place.
+void with_entry(const ReadRows& rows, Place place, FunctionRef<void(const LogEntry&)> use);
+
+/// Visits rows of the table of keys, or of deleted keys, in the order of their keys.
+using HeadVisitor = FunctionRef<bool(std::string_view key, const KeyHead&)>;
+void visit_heads(const ReadRows& rows, Table table, const Interval& keys, HeadVisitor visit);
+
+/// Visits the rows of the live keys in the order in which they are stored, from the row key `from`
+/// on, so that a later command can continue there. Shortened keys with the same beginning come in
+/// the order of their hashes, and those at the ends of the interval may lie outside of it.
+using StoredHeadVisitor =
+    FunctionRef<bool(std::string_view row_key, std::string_view key, const KeyHead&)>;
+void visit_stored_heads(const ReadRows& rows, const Interval& keys, std::string_view from,
+                        StoredHeadVisitor visit);
+
+/// Visits, in ascending order, the keys that exist at `at`: the present, or a place that is not
+/// before Summary::oldest().
+void visit_versions(const ReadRows& rows, const Summary& summary, const Interval& keys, Place at,
+                    FunctionRef<bool(const Version&)> visit);
+
+/// The place from which to read a revision that a client asks for. 0 or less = the present.
+Checked<Place> place_of_revision(const Summary& summary, std::int64_t revision);
+
+}  // namespace conclave::daemon::etcd

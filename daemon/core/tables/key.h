@@ -1,0 +1,44 @@
+#pragma once
+
+/// How the keys of rows are put together (docs/internals/formats.md section 4). A key is a table's
+/// tag, then parts whose byte order is the order of listing. Pure.
+///
+/// Parts are of three kinds: numbers, 8 bytes big-endian; names, which end in a terminator so that
+/// "a" < "ab" whatever follows, and are shortened when long; and one tail, the raw bytes of a KV
+/// key, always last.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "daemon/core/tables/registry.h"
+
+namespace conclave::daemon {
+
+/// A KV key is at most this long; handlers refuse longer ones with 400, apply with an error.
+inline constexpr std::size_t kv_key_bytes_max = 64 * 1024;
+/// A tail up to this long stands in the key as it is; a longer one is cut to this length and
+/// followed by its hash128.
+inline constexpr std::size_t tail_bytes_max = 494;
+/// The same for tails that follow a session id or a number.
+inline constexpr std::size_t inner_tail_bytes_max = 320;
+/// A name whose escaped form is longer is cut to this length and followed by its hash128 in
+/// hexadecimal.
+inline constexpr std::size_t name_bytes_max = 120;
+
+std::string table_key(Table table);
+
+/// A name, compared without case: lower-cased, 00 written as 00 FF, ended by 00 01.
+void append_name(std::string& key, std::string_view name);
+/// The raw bytes of a KV key, shortened to `bytes_max` and a hash if longer.
+void append_tail(std::string& key, std::string_view tail, std::size_t bytes_max);
+
+std::string name_key(Table table, std::string_view name);
+std::string name_key(Table table, std::string_view first, std::string_view second);
+std::string name_key(Table table, std::string_view first, std::string_view second,
+                     std::string_view third);
+/// A table's tag and a number.
+std::string number_key(Table table, std::uint64_t number);
+
+}  // namespace conclave::daemon

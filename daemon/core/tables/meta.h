@@ -1,0 +1,100 @@
+#pragma once
+
+/// The one row that nearly every command changes: the revision, the revision of each table's last
+/// change, and the counters by which tables are kept within bounds. One row rather than twenty,
+/// because a KV set then writes three rows and not five.
+///
+/// It gets no more fields: versions up to feature level 6 decode all of it to learn that the level
+/// is too high for them, and would crash instead of saying so.
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+
+#include "api/model/field.h"
+#include "daemon/core/store/rows.h"
+
+namespace conclave::daemon {
+
+struct Meta {
+  std::uint64_t revision = 0;
+  std::uint64_t feature_level = 0;
+  /// Tombstones up to this revision may be gone: an index that is read off tombstones is at least
+  /// this.
+  std::uint64_t index_floor = 0;
+  // The revision of the last change of each table; 0 = never changed.
+  std::uint64_t kv_index = 0;  ///< Entries and tombstones.
+  std::uint64_t sessions_index = 0;
+  std::uint64_t nodes_index = 0;
+  std::uint64_t services_index = 0;
+  std::uint64_t checks_index = 0;
+  std::uint64_t members_index = 0;
+  /// When any service last lost its last instance, any node was last removed; 0 = never.
+  std::uint64_t service_extinction_index = 0;
+  std::uint64_t node_extinction_index = 0;
+  std::uint64_t changes_count = 0;  ///< Rows of the changes table.
+  std::uint64_t changes_bytes = 0;  ///< Their sizes added up.
+  std::uint64_t changes_floor = 0;  ///< Changes up to this revision were trimmed, in part or whole.
+  std::uint64_t requests_count = 0;  ///< Rows of the requests table.
+  std::uint64_t requests_next = 0;   ///< Sequence number of the next one.
+  // As above; 0 = never changed.
+  std::uint64_t queries_index = 0;
+  std::uint64_t coordinates_index = 0;
+  /// Of any table of access control: what a token grants is the same as long as this is.
+  std::uint64_t acl_index = 0;
+  /// When access control was bootstrapped last; 0 = never.
+  std::uint64_t acl_bootstrap_index = 0;
+  std::uint64_t locks_index = 0;  ///< Of locks with a queue; 0 = never changed.
+  /// Of the settings of the history; 0 = there are none, and nobody need look for them.
+  std::uint64_t history_index = 0;
+  std::uint64_t queues_index = 0;  ///< Of queues of tasks; 0 = never changed.
+
+  friend bool operator==(const Meta&, const Meta&) = default;
+  static constexpr auto fields() {
+    using api::field;
+    return api::FieldTable{field(1, "Revision", &Meta::revision),
+                           field(2, "FeatureLevel", &Meta::feature_level),
+                           field(3, "IndexFloor", &Meta::index_floor),
+                           field(4, "KvIndex", &Meta::kv_index),
+                           field(5, "SessionsIndex", &Meta::sessions_index),
+                           field(6, "NodesIndex", &Meta::nodes_index),
+                           field(7, "ServicesIndex", &Meta::services_index),
+                           field(8, "ChecksIndex", &Meta::checks_index),
+                           field(9, "MembersIndex", &Meta::members_index),
+                           field(10, "ServiceExtinctionIndex", &Meta::service_extinction_index),
+                           field(11, "NodeExtinctionIndex", &Meta::node_extinction_index),
+                           field(12, "ChangesCount", &Meta::changes_count),
+                           field(13, "ChangesBytes", &Meta::changes_bytes),
+                           field(14, "ChangesFloor", &Meta::changes_floor),
+                           field(15, "RequestsCount", &Meta::requests_count),
+                           field(16, "RequestsNext", &Meta::requests_next),
+                           field(17, "QueriesIndex", &Meta::queries_index),
+                           field(18, "CoordinatesIndex", &Meta::coordinates_index),
+                           field(19, "AclIndex", &Meta::acl_index),
+                           field(20, "AclBootstrapIndex", &Meta::acl_bootstrap_index),
+                           field(21, "LocksIndex", &Meta::locks_index),
+                           field(22, "HistoryIndex", &Meta::history_index),
+                           field(24, "QueuesIndex", &Meta::queues_index)};
+  }
+};
+
+/// The cluster time of the last applied entry; a row of its own because it moves even when nothing
+/// else does.
+struct TimeRow {
+  std::uint64_t cluster_time_ms = 0;
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "ClusterTime", &TimeRow::cluster_time_ms)};
+  }
+};
+
+std::string meta_key();
+std::string time_key();
+/// All zero if the state was never initialised.
+Meta read_meta(const ReadRows& rows);
+/// Whether these are rows that end early (daemon/core/request/metered_rows.h), and they have.
+bool have_ended(const ReadRows& rows);
+/// An index as clients see it: 0 would make their next read return at once.
+inline std::uint64_t not_zero(std::uint64_t index) { return std::max<std::uint64_t>(index, 1); }
+
+}  // namespace conclave::daemon

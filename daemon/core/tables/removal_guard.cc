@@ -1,0 +1,58 @@
+#include "daemon/core/tables/removal_guard.h"
+
+#include "daemon/core/tables/key.h"
+
+namespace conclave::daemon {
+
+std::optional<std::string_view> ReadGuard::get(std::string_view key) const {
+  const auto row = below_.get(key);
+  if (row && job_ == 0) job_ = removals_.job_of(key, *row);
+  return row;
+}
+
+void ReadGuard::scan_prefix_from(std::string_view prefix, std::string_view from,
+                                 Visitor visit) const {
+  // The list of all services reads only their indexes, and takes the rest from a cache.
+  if (job_ == 0 && prefix == table_key(Table::service_indexes))
+    job_ = removals_.job_of_any_instance();
+  below_.scan_prefix_from(prefix, from, [&](std::string_view key, std::string_view row) {
+    if (job_ == 0) job_ = removals_.job_of(key, row);
+    return (job_ == 0 || !ends_scans_) && visit(key, row);
+  });
+}
+
+void WriteGuard::meet(std::string_view key, std::string_view row) const {
+  // Every command trims the history, and no outcome depends on it.
+  const auto table = static_cast<Table>(key.front());
+  if (job_ == 0 && table != Table::changes && table != Table::retained_changes)
+    job_ = removals_.job_of(key, row);
+}
+
+std::optional<std::string_view> WriteGuard::get(std::string_view key) const {
+  const auto row = below_.get(key);
+  if (row) meet(key, *row);
+  return row;
+}
+
+void WriteGuard::scan_prefix_from(std::string_view prefix, std::string_view from,
+                                  Visitor visit) const {
+  below_.scan_prefix_from(prefix, from, [&](std::string_view key, std::string_view row) {
+    // A scan without a prefix may only have run past the end of another table.
+    const std::uint64_t job = prefix.empty() ? 0 : removals_.job_of_deadline(key, row);
+    if (job != 0) {
+      skipped_job_ = job;
+      if (skips_left_ > 0) --skips_left_;
+      return skips_left_ > 0;
+    }
+    meet(key, row);
+    return visit(key, row);
+  });
+}
+
+void WriteGuard::put(std::string_view key, std::string_view row) {
+  meet(key, row);
+  has_written_ = true;
+  below_.put(key, row);
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,350 @@
+#include "daemon/core/tables/unfinished_removals.h"
+
+#include <algorithm>
+
+#include "base/core/text.h"
+#include "daemon/core/tables/changes.h"
+#include "daemon/core/tables/checks.h"
+#include "daemon/core/tables/coordinates.h"
+#include "daemon/core/tables/deadlines.h"
+#include "daemon/core/tables/key.h"
+#include "daemon/core/tables/nodes.h"
+#include "daemon/core/tables/prepared_queries.h"
+#include "daemon/core/tables/queues.h"
+#include "daemon/core/tables/row.h"
+#include "daemon/core/tables/services.h"
+#include "daemon/core/tables/sessions.h"
+#include "daemon/core/tables/topic_index.h"
+#include "daemon/core/tables/zookeeper/clients.h"
+#include "daemon/core/tables/zookeeper/nodes.h"
+
+namespace conclave::daemon {
+namespace {
+
+using JobId = UnfinishedRemovals::JobId;
+
+/// After this many holders and waiters were examined, every further lock counts as affected.
+constexpr std::size_t examined_requests_max = 1024;
+/// If ephemeral nodes have more parents, every node with children counts as one.
+constexpr std::size_t examined_parents_max = 64;
+
+template <class Map, class Key>
+JobId job_at(const Map& jobs, const Key& key) {
+  const auto found = jobs.find(key);
+  return found == jobs.end() ? 0 : found->second;
+}
+
+/// The row key of the node whose name begins the key of an instance.
+std::string node_key_in(std::string_view instance_key) {
+  constexpr std::string_view name_end("\0\1", 2);
+  const std::string_view names = instance_key.substr(1);
+  return table_key(Table::nodes).append(names.substr(0, names.find(name_end) + name_end.size()));
+}
+
+}  // namespace
+
+bool removes_entry(const Removal& tree, const KvView& entry) {
+  return entry.modify_index <= tree.begun && entry.key.starts_with(tree.name) &&
+         !std::ranges::binary_search(tree.kept, entry.key);
+}
+
+bool purges_change(const Removal& purge, const ChangeRow& change) {
+  if (!is_of_key(change) || change.without_values) return false;
+  return purge.kind == RemovalKind::historical_values ? change.name.starts_with(purge.name)
+                                                      : change.name == purge.name;
+}
+
+bool has_open_removals(const ReadRows& rows) {
+  bool has_job = false;
+  rows.scan_prefix(table_key(Table::jobs), [&](std::string_view, std::string_view) {
+    has_job = true;
+    return false;
+  });
+  return has_job;
+}
+
+bool is_amid_removal(const ReadRows& rows, std::uint64_t revision) {
+  std::optional<bool> was_amid;
+  rows.scan_prefix_from(table_key(Table::changes), change_key(revision + 1, 0),
+                        [&](std::string_view, std::string_view row) {
+                          was_amid = decode_row<ChangeRow>(row).is_amid_removal;
+                          return false;
+                        });
+  return was_amid ? *was_amid : has_open_removals(rows);
+}
+
+UnfinishedRemovals::UnfinishedRemovals(const ReadRows& rows, JobId before) : rows_(rows) {
+  rows.scan_prefix(table_key(Table::jobs), [&](std::string_view, std::string_view row) {
+    auto job = decode_row<JobRow>(row);
+    if (job.id >= before) return false;
+    is_empty_ = false;
+    for (Removal& removal : job.removals) add(job.id, std::move(removal));
+    return true;
+  });
+}
+
+void UnfinishedRemovals::add(JobId job, Removal removal) {
+  const std::string& name = removal.name;
+  switch (removal.kind) {
+    case RemovalKind::key_tree:
+      trees_.emplace_back(job, std::move(removal));
+      break;
+    case RemovalKind::session_holds:
+      locks_job_ = job;
+      [[fallthrough]];
+    case RemovalKind::session_keys:
+    case RemovalKind::session_queries:
+      named_[session_key(name)] = job;
+      if (removal.behavior == "delete") deleting_sessions_[session_key(name)] = job;
+      break;
+    case RemovalKind::check_sessions:
+      failed_checks_[check_key(name, removal.second)] = locks_job_ = job;
+      break;
+    case RemovalKind::check:
+      named_[check_key(name, removal.second)] = locks_job_ = job;
+      changes_catalog_ = true;
+      break;
+    case RemovalKind::service:
+      named_[service_key(name, removal.second)] = instances_job_ = locks_job_ = job;
+      changes_catalog_ = true;
+      break;
+    case RemovalKind::node:
+      named_[node_key(name)] = named_[coordinate_key(name)] = instances_job_ = locks_job_ = job;
+      changes_catalog_ = true;
+      break;
+    case RemovalKind::service_checks:
+      renamed_instances_[service_key(name, removal.second)] = job;
+      // A list of checks by the new name would meet none of those that are still to come.
+      if (const auto instance = find_service(rows_, name, removal.second))
+        named_[service_index_key(instance->service)] = job;
+      [[fallthrough]];
+    case RemovalKind::node_services:
+      changes_catalog_ = true;
+      break;
+    case RemovalKind::lock_queue:
+      named_[lock_key(name)] = locks_job_ = job;
+      break;
+    case RemovalKind::all_tasks:
+      emptied_queues_[queue_key(name)] = job;
+      [[fallthrough]];
+    case RemovalKind::dead_tasks:
+    case RemovalKind::revived_tasks:
+      named_[queue_key(name)] = job;
+      break;
+    case RemovalKind::historical_values:
+    case RemovalKind::history_of_key:
+      purges_.emplace_back(job, std::move(removal));
+      break;
+    case RemovalKind::ephemeral_nodes:
+      znode_owners_[parse_u64(name).value_or(0)] = job;
+      break;
+    case RemovalKind::overdue:  // Each expiry is an operation of its own.
+      break;
+  }
+}
+
+JobId UnfinishedRemovals::job_of(std::string_view key, std::string_view row) const {
+  const JobId job = job_at(named_, key);
+  return job != 0 ? job : job_of_dependent(key, row);
+}
+
+JobId UnfinishedRemovals::job_of_stored(std::string_view key) const {
+  const auto row = is_empty_ ? std::nullopt : rows_.get(key);
+  return row ? job_of(key, *row) : 0;
+}
+
+JobId UnfinishedRemovals::job_of_deadline(std::string_view key, std::string_view row) const {
+  const auto table = static_cast<Table>(key.front());
+  if (table == Table::holds_by_end) {
+    const auto request = find_lock_request(rows_, decode_row<HoldRef>(row).fence);
+    JobId job = 0;
+    if (!request) return job;
+    for (const std::string& name : request->locks)
+      job = std::max(job, job_of_stored(lock_key(name)));
+    return job;
+  }
+  if (table != Table::deadlines) return 0;
+  const auto deadline = decode_row<Deadline>(row);
+  if (deadline.task != 0) {
+    const auto task = find_task(rows_, deadline.task);
+    return task ? job_at(named_, queue_key(task->queue)) : 0;
+  }
+  if (deadline.znode.empty()) return job_of_stored(kv_key(deadline.key));
+  return job_of_stored(
+      zookeeper::node_key(zookeeper::locator_of(zookeeper::parent_of(deadline.znode))));
+}
+
+/// Index rows are left out where every reader goes on to the object.
+JobId UnfinishedRemovals::job_of_dependent(std::string_view key, std::string_view row) const {
+  switch (static_cast<Table>(key.front())) {
+    case Table::kv: {
+      const auto entry = decode_row<KvView>(row);
+      return std::max(job_of_tree(entry), job_of_session(entry.session));
+    }
+    case Table::sessions:
+      return job_of_session_row(row);
+    case Table::queries:
+      return job_of_session(decode_row<api::PreparedQuery>(row).session);
+    case Table::query_names:
+      return job_of_stored(query_key(decode_row<QueryRef>(row).id));
+    case Table::services:
+      return job_at(named_, node_key_in(key));
+    case Table::services_by_name: {
+      const auto ref = decode_row<ServiceRef>(row);
+      return job_of(service_key(ref.node, ref.id), {});
+    }
+    case Table::checks: {
+      if (!changes_catalog_) return 0;
+      const auto check = decode_row<api::HealthCheck>(row);
+      return std::max(job_of_owners(check),
+                      job_at(renamed_instances_, service_key(check.node, check.service_id)));
+    }
+    case Table::checks_by_service:
+    case Table::checks_by_name:
+    case Table::checks_by_status: {
+      if (!changes_catalog_) return 0;
+      const auto ref = decode_row<CheckRef>(row);
+      return job_of_stored(check_key(ref.node, ref.id));
+    }
+
+    case Table::locks:
+      return locks_job_ == 0 ? 0 : job_of_lock(decode_row<LockRow>(row).name);
+    case Table::lock_requests:
+      return locks_job_ == 0 ? 0 : job_of_request(decode_row<LockRequest>(row));
+    case Table::tasks: {
+      const auto task = decode_row<QueuedTask>(row);
+      return job_at(task.state == TaskState::dead ? named_ : emptied_queues_,
+                    queue_key(task.queue));
+    }
+    case Table::znodes:
+      return znode_owners_.empty() ? 0 : job_of_znode(key, row);
+    case Table::changes:
+    case Table::retained_changes:
+      return job_of_change(key, row);
+// The column `removal` supplies the other cases, so a missing `guarded` case does not compile.
+#define CONCLAVE_REMOVAL_guarded(name)
+#define CONCLAVE_REMOVAL_direct(name) case Table::name:
+#define CONCLAVE_REMOVAL(tag, name, type, row_type, restore, decode, removal, ...) \
+  CONCLAVE_REMOVAL_##removal(name)
+      CONCLAVE_TABLES(CONCLAVE_REMOVAL)
+#undef CONCLAVE_REMOVAL
+#undef CONCLAVE_REMOVAL_direct
+#undef CONCLAVE_REMOVAL_guarded
+      break;
+  }
+  return 0;
+}
+
+JobId UnfinishedRemovals::job_of_tree(const KvView& entry) const {
+  for (const auto& [job, tree] : trees_) {
+    if (removes_entry(tree, entry)) return job;
+  }
+  return 0;
+}
+
+JobId UnfinishedRemovals::job_of_owners(const api::HealthCheck& check) const {
+  return job_of(service_key(check.node, check.service_id), {});
+}
+
+JobId UnfinishedRemovals::job_of_session(std::string_view id) const {
+  if (id.empty()) return 0;
+  const auto [known, is_new] = sessions_.try_emplace(session_key(id));
+  if (is_new) known->second = std::max(job_at(named_, known->first), job_of_stored(known->first));
+  return known->second;
+}
+
+JobId UnfinishedRemovals::job_of_session_row(std::string_view row) const {
+  if (!changes_catalog_ && failed_checks_.empty()) return 0;
+  const auto session = decode_row<api::Session>(row);
+  JobId job = job_at(named_, node_key(session.node));
+  const auto follow = [&](const std::string& id) {
+    const std::string key = check_key(session.node, id);
+    const auto check = read_row<api::HealthCheck>(rows_, key);
+    job = std::max(
+        {job, job_at(named_, key), job_at(failed_checks_, key), check ? job_of_owners(*check) : 0});
+  };
+  for (const std::string& id : session.node_checks) follow(id);
+  for (const api::SessionServiceCheck& check : session.service_checks) follow(check.id);
+  return job;
+}
+
+JobId UnfinishedRemovals::job_of_holds(const LockRequest& request) const {
+  JobId job = 0;
+  for (const Hold& hold : request.holds)
+    job = std::max({job, job_of_session(hold.session), job_of_session(hold.waits_by)});
+  return job;
+}
+
+/// A holder does not depend on the other requests for its locks, so its renewals never wait.
+JobId UnfinishedRemovals::job_of_request(const LockRequest& request) const {
+  JobId job = job_of_holds(request);
+  if (request.is_holder) return job;
+  for (const std::string& name : request.locks) job = std::max(job, job_of_lock(name));
+  return job;
+}
+
+JobId UnfinishedRemovals::job_of_lock(const std::string& name) const {
+  const auto [known, is_new] = locks_.try_emplace(name, job_at(named_, lock_key(name)));
+  JobId& job = known->second;
+  for (const bool is_holder : {true, false}) {
+    if (!is_new || job != 0) break;
+    visit_lock_requests(rows_, name, is_holder, [&](const LockRequest& request) {
+      // A waiter for several locks passes grants on from one queue to another.
+      const bool is_unknown =
+          ++requests_seen_ > examined_requests_max || (!is_holder && request.locks.size() > 1);
+      job = is_unknown ? locks_job_ : job_of_holds(request);
+      return job == 0;
+    });
+  }
+  return job;
+}
+
+JobId UnfinishedRemovals::job_of_znode(std::string_view key, std::string_view row) const {
+  const auto state = decode_row<zookeeper::NodeRow>(row).state;
+  if (state.children == 0) return job_at(znode_owners_, state.owner);
+  if (!parents_) find_parents();
+  return std::max(job_at(*parents_, key), more_parents_job_);
+}
+
+/// Siblings are neighbours in the index, so each parent takes one search.
+void UnfinishedRemovals::find_parents() const {
+  parents_.emplace();
+  for (const auto& [session, job] : znode_owners_) {
+    const std::string owned = zookeeper::ephemeral_key(session, {});
+    for (std::string next = owned; !next.empty() && more_parents_job_ == 0;) {
+      const std::string from = std::exchange(next, {});
+      rows_.scan_prefix_from(owned, from, [&](std::string_view, std::string_view row) {
+        const std::string path = decode_row<zookeeper::EphemeralRow>(row).path;
+        const std::string_view parent = zookeeper::parent_of(path);
+        (*parents_)[zookeeper::node_key(zookeeper::locator_of(parent))] = job;
+        next = zookeeper::ephemeral_key(session, zookeeper::children_locator(parent));
+        next.resize(row_key_bytes_max, '\xff');
+        return false;
+      });
+      if (parents_->size() > examined_parents_max) more_parents_job_ = job;
+    }
+  }
+}
+
+JobId UnfinishedRemovals::job_of_change(std::string_view key, std::string_view row) const {
+  for (const auto& [job, purge] : purges_) {
+    const std::uint64_t revision =
+        change_revision(key.substr(key.size() - change_key(0, 0).size()));
+    if (revision <= purge.begun && purges_change(purge, decode_row<ChangeRow>(row))) return job;
+  }
+  return 0;
+}
+
+std::optional<KvView> UnfinishedRemovals::final_entry(KvView entry) const {
+  if (job_of_tree(entry) != 0) return std::nullopt;
+  if (job_of_session(entry.session) == 0) return entry;
+  const auto session = find_session(rows_, entry.session);
+  if (session ? session->behavior == "delete"
+              : deleting_sessions_.contains(session_key(entry.session))) {
+    return std::nullopt;
+  }
+  entry.session = {};
+  return entry;
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,101 @@
+#pragma once
+
+/// Finds the rows that unfinished removals are still going to change or erase.
+///
+/// A removal takes effect with its first command. Every other row, present or absent, is already as
+/// it will be after the last one. So a request that meets none of these rows sees the whole
+/// removal, and a request that meets one must wait (removal_guard.h).
+///
+/// Apply depends on these rules from atomic_steps_level on, so they are part of the log's format.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "api/model/catalog.h"
+#include "daemon/core/store/rows.h"
+#include "daemon/core/tables/changes.h"
+#include "daemon/core/tables/jobs.h"
+#include "daemon/core/tables/kv.h"
+#include "daemon/core/tables/locks.h"
+
+namespace conclave::daemon {
+
+/// Whether a removal of the kind `key_tree` takes the entry.
+bool removes_entry(const Removal& tree, const KvView& entry);
+/// Whether a purge of the history concerns the change, whatever its revision is.
+bool purges_change(const Removal& purge, const ChangeRow& change);
+
+bool has_open_removals(const ReadRows& rows);
+
+/// Whether any removal was unfinished at that revision. For past revisions, this is known from
+/// atomic_steps_level on.
+bool is_amid_removal(const ReadRows& rows, std::uint64_t revision);
+
+class UnfinishedRemovals {
+ public:
+  using JobId = std::uint64_t;  ///< 0 = none.
+
+  /// Considers the jobs older than `before`. `rows` outlive this object, and do not change.
+  explicit UnfinishedRemovals(const ReadRows& rows, JobId before = UINT64_MAX);
+
+  bool empty() const { return is_empty_; }
+  /// Cached responses about the catalog may be outdated, because the steps invalidate them.
+  bool changes_catalog() const { return changes_catalog_; }
+  JobId job_of_any_instance() const { return instances_job_; }
+  bool ends_zookeeper_session() const { return !znode_owners_.empty(); }
+
+  /// A job that would change or erase this row. Where the exact answer would take many rows, it
+  /// names a job that might.
+  JobId job_of(std::string_view key, std::string_view row) const;
+  JobId job_of_stored(std::string_view key) const;
+  /// For a row of a table of deadlines: a job that its expiry would meet. Otherwise 0.
+  JobId job_of_deadline(std::string_view key, std::string_view row) const;
+
+  /// The entry as the removals leave it, apart from its indexes. It needs only the tables of jobs,
+  /// sessions and checks.
+  std::optional<KvView> final_entry(KvView entry) const;
+
+ private:
+  using JobsByKey = std::map<std::string, JobId, std::less<>>;
+
+  void add(JobId job, Removal removal);
+  JobId job_of_dependent(std::string_view key, std::string_view row) const;
+  JobId job_of_tree(const KvView& entry) const;
+  JobId job_of_owners(const api::HealthCheck& check) const;
+  JobId job_of_session(std::string_view id) const;
+  JobId job_of_session_row(std::string_view row) const;
+  JobId job_of_holds(const LockRequest& request) const;
+  JobId job_of_request(const LockRequest& request) const;
+  JobId job_of_lock(const std::string& name) const;
+  JobId job_of_znode(std::string_view key, std::string_view row) const;
+  JobId job_of_change(std::string_view key, std::string_view row) const;
+  void find_parents() const;
+
+  const ReadRows& rows_;
+  bool is_empty_ = true;
+  bool changes_catalog_ = false;
+  JobId instances_job_ = 0;
+  JobId locks_job_ = 0;  ///< Any job that may end a hold or grant a lock.
+  std::vector<std::pair<JobId, Removal>> trees_;
+  std::vector<std::pair<JobId, Removal>> purges_;
+  std::map<std::uint64_t, JobId> znode_owners_;
+  JobsByKey named_;              ///< The rows that removals name.
+  JobsByKey failed_checks_;      ///< They stay, and their sessions end.
+  JobsByKey renamed_instances_;  ///< They stay, and their checks change.
+  JobsByKey emptied_queues_;
+  JobsByKey deleting_sessions_;
+
+  // Results that are computed when they are first needed.
+  mutable JobsByKey sessions_;
+  mutable JobsByKey locks_;
+  mutable std::size_t requests_seen_ = 0;
+  mutable std::optional<JobsByKey> parents_;
+  mutable JobId more_parents_job_ = 0;
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,100 @@
+#pragma once
+
+/// The work of the assigned server: it ships changes on one thread, and makes and tests snapshots
+/// on another. It begins by asking the destination how far the backups reach, so it needs nothing
+/// from the server before it. If its change log does not go back that far, there is a gap, and a
+/// snapshot is due. Main thread.
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "api/model/backup.h"
+#include "daemon/operations/backup/assignment.h"
+#include "daemon/operations/backup/change_log.h"
+#include "daemon/operations/backup/repository.h"
+#include "daemon/operations/backup/snapshot_job.h"
+#include "daemon/operations/backup/worker.h"
+#include "daemon/operations/subsystem/subsystem.h"
+
+namespace conclave::daemon::backup {
+
+class BackupRunner {
+ public:
+  /// `clock`: the BackupClock.
+  BackupRunner(const ServerCore& core, const Clock& clock, ChangeLog& log);
+  ~BackupRunner() { resign(); }
+
+  /// Begins whatever is due. Called several times a second while this server is assigned.
+  void work(const api::BackupState& state, const api::BackupTiming& timing);
+  /// Abandons what is under way.
+  void resign();
+  /// nullopt while it is not assigned.
+  std::optional<Progress> progress() const;
+  /// Ships the last changes before backups or this server stop. Call it until it returns false,
+  /// which it does after two seconds at the latest.
+  bool ship_rest();
+
+ private:
+  /// Attempts at one kind of work. After a failure the next waits longer, up to a minute.
+  struct Attempts {
+    std::optional<Nanos> began = {};  ///< Boot time, like the next; set while one is under way.
+    Nanos next_at{};
+    Nanos delay{};
+    std::string error = {};
+  };
+  /// One assignment for one destination. Tasks of an earlier assignment change only their own.
+  struct Assignment {
+    api::BackupState state;
+    api::BackupTiming timing;
+    std::shared_ptr<std::atomic<bool>> has_ended = std::make_shared<std::atomic<bool>>(false);
+    std::shared_ptr<Repository> repository;  ///< The shipping thread's.
+    Attempts shipping;
+    Attempts snapshots;
+    Attempts tests;
+    std::optional<std::uint64_t> shipped;  ///< An index; nullopt = not looked up yet.
+    bool met_other_history = false;
+    Nanos look_again_at{};
+    Nanos shipped_until{};
+    Nanos restorable_until{};
+    std::optional<std::uint64_t> gap;  ///< A snapshot at this index or later closes it.
+    std::shared_ptr<SnapshotJob> job;
+    std::optional<Nanos> snapshot_began;  ///< The last good one; boot time.
+    std::string prune_error;
+    std::optional<std::uint64_t> ends_at;  ///< The index up to which ship_rest() ships.
+    Nanos ends_by{};
+  };
+  using SharedAssignment = std::shared_ptr<Assignment>;
+  using Attempt = Task<Result<void>> (BackupRunner::*)(SharedAssignment);
+
+  /// Abandons what is under way without waiting for the next work(): it may hold a purged value.
+  void restart_assignment();
+  void follow(const api::BackupState& state);
+  bool is_snapshot_scheduled(const Assignment& assignment) const;
+  void begin_what_is_due();
+  Task<void> attempt(SharedAssignment assignment, Attempts Assignment::* kind, Attempt run);
+  Result<std::shared_ptr<Repository>> open(const Assignment& assignment) const;
+  Task<Result<void>> look_up(SharedAssignment assignment);
+  Task<Result<void>> refuse_other_history(SharedAssignment assignment);
+  void open_gap(Assignment& assignment);
+  Task<Result<void>> put(SharedAssignment assignment, ChangeLog::Cut cut);
+  Task<Result<void>> ship(SharedAssignment assignment);
+  Task<Result<void>> make_snapshot(SharedAssignment assignment);
+  bool has_restore_rules() const;
+  ClusterSecrets secrets_of(const api::BackupState& state) const;
+  // test_build.cc
+  bool is_test_due(const Assignment& assignment) const;
+  Task<Result<void>> test_latest(SharedAssignment assignment);
+
+  const ServerCore& core_;
+  const Clock& clock_;
+  ChangeLog& log_;
+  Counter& failures_;
+  SharedAssignment assignment_;
+  Worker shipper_;
+  Worker snapshotter_;
+};
+
+}  // namespace conclave::daemon::backup

@@ -1,0 +1,93 @@
+#pragma once
+
+/// Scheduled backups on one server (docs/operate/backups.md). The schedule and the last snapshot
+/// are replicated. Every server records changes (change_log.h), the leader chooses one to make the
+/// backups (assignment.h), and that one does the work (backup_runner.h). Main thread, except where
+/// noted.
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "api/model/backup.h"
+#include "base/core/result.h"
+#include "daemon/operations/backup/assignment.h"
+#include "daemon/operations/backup/backup_clock.h"
+#include "daemon/operations/backup/change_log.h"
+#include "daemon/operations/backup/destination_risk.h"
+#include "daemon/operations/subsystem/subsystem.h"
+
+namespace conclave::daemon {
+
+namespace backup {
+class BackupRunner;
+}
+
+class Backups final : public Subsystem {
+ public:
+  /// `configured` is the schedule of this server's configuration, which the server sets while it
+  /// leads, unless it has no destination. It outlives this object, and a reload may change it.
+  Backups(const ServerCore& core, const api::BackupSchedule& configured);
+  ~Backups() override;
+
+  void add_routes(api::Router& router, ServerContext& front) override;
+  Task<void> add_cluster_facts(problems::Facts* facts, AccessContext* front) override;
+  /// Ships the last changes, for two seconds at most.
+  Task<void> settle() override;
+
+  // Any loop. The caller has checked the requester's permission.
+  Task<api::BackupReport> report();
+  /// Checks a client's schedule and seals its secret. Without a secret, an unchanged access key
+  /// keeps the stored one.
+  Task<Result<api::BackupSchedule>> accept(api::BackupSchedule schedule);
+  /// Tries a schedule's destination from every server, unless it is the present one. If a server
+  /// cannot use it, that is an error when it would replace another, else the returned warning.
+  Task<Result<std::string>> try_destination(api::BackupSchedule schedule);
+  /// Judges a destination as this server sees it.
+  Task<backup::DestinationRisk> risk_of(std::string destination);
+  /// On the leader, after backups were turned off: waits a few seconds for the last shipment.
+  Task<void> await_last_shipment();
+
+ private:
+  api::BackupState stored_state() const;
+  bool is_assigned() const;
+  Nanos tick();
+  Task<JobResult> apply_configuration();
+  Task<JobResult> check_destination();
+  Task<backup::DestinationRisk> risk_on_main(std::string destination);
+  Task<Result<std::string>> try_on_main(api::BackupSchedule schedule);
+  Task<JobResult> assign(JobRun run);
+  Task<backup::Candidate> call(raft::Server server, backup::AssignmentCall assignment);
+  backup::AssignmentReply answer(backup::AssignmentCall assignment);
+  api::BackupReport report_of(const api::BackupState& state) const;
+  void show(const api::BackupState& state);
+  Task<api::BackupReport> report_on_main();
+  Task<void> await_last_shipment_on_main();
+  Task<Result<api::BackupSchedule>> accept_on_main(api::BackupSchedule schedule);
+
+  const ServerCore& core_;
+  const std::unique_ptr<Reader> reader_;
+  const api::BackupSchedule& configured_;
+  backup::BackupClock clock_;
+  backup::ChangeLog log_;
+  const std::unique_ptr<backup::BackupRunner> runner_;
+  backup::Roster roster_;              ///< While this server leads.
+  backup::AssignmentCall assignment_;  ///< The leader's last word.
+  Nanos assignment_heard_at_{};
+  bool is_ready_ = true;
+  std::string checked_;  ///< The destination and snapshot that `unsafe_` describes.
+  std::string risk_;
+  Nanos leader_clock_heard_at_ = Nanos::min();
+
+  Gauge& age_;
+  Gauge& interval_;
+  Gauge& lag_;
+  Gauge& failing_;
+  Gauge& size_;
+  Gauge& buffered_;
+  Gauge& unsafe_;
+  Gauge& test_failed_;
+  Gauge& grace_;
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,39 @@
+#pragma once
+
+/// A schedule's destination, as this server reaches it.
+
+#include <atomic>
+#include <memory>
+#include <string>
+
+#include "api/model/backup.h"
+#include "api/rpc/call.h"
+#include "daemon/operations/backup/repository.h"
+#include "daemon/operations/subsystem/subsystem.h"
+
+namespace conclave::daemon::backup {
+
+/// No I/O. `schedule` has its secret sealed. `cancelled` may be null.
+Result<std::shared_ptr<Repository>> open_repository(
+    const api::BackupSchedule& schedule, const Seal& seal, const std::string& cluster_id,
+    std::shared_ptr<const std::atomic<bool>> cancelled, std::vector<std::string> private_keys = {});
+
+/// Whether the two differ in what decides if a server can store objects.
+bool has_other_access(const api::BackupSchedule& one, const api::BackupSchedule& other);
+
+inline constexpr Nanos trial_max = std::chrono::seconds(5);
+/// The reply says why the server cannot store an object at the destination, or is empty.
+inline constexpr api::RpcCall<api::BackupSchedule, std::string> try_destination_rpc{
+    api::RpcMethod::try_destination, api::RpcCaller::server, trial_max + std::chrono::seconds(1)};
+
+/// Answers RpcMethod::try_destination from now on. Main thread, like the next.
+void serve_destination_trials(const ServerCore* core);
+
+struct Trial {
+  std::string failures = {};  ///< Names the servers that cannot use it, and why; "" = none.
+  std::string untried = {};   ///< Names those that did not answer; "" = none.
+};
+/// Has every server store an object in the destination, and read it back.
+Task<Trial> try_on_all_servers(const ServerCore* core, api::BackupSchedule schedule);
+
+}  // namespace conclave::daemon::backup

@@ -1,0 +1,125 @@
+// Endpoints for scheduled backups, which answer with the report, and the confirmation that ends
+// their pause after a recovery.
+
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "api/codec/reader.h"
+#include "api/codec/writer.h"
+#include "api/rest/respond.h"
+#include "base/core/printable.h"
+#include "base/run/run_on.h"
+#include "daemon/cluster/federation/federation.h"
+#include "daemon/cluster/members/history/guard.h"
+#include "daemon/core/request/read.h"
+#include "daemon/core/request/write.h"
+#include "daemon/operations/backup/backups.h"
+#include "daemon/ports/http/read.h"
+#include "daemon/ports/http/routes.h"
+
+namespace conclave::daemon {
+namespace {
+
+Result<api::BackupSchedule> parse_backup_schedule(const api::Request& request) {
+  api::BackupSchedule schedule;
+  CONCLAVE_TRY_ASSIGN(const api::JsonValue json, api::parse_json(request.body));
+  CONCLAVE_TRY(api::read_json(json, schedule, api::request_rules));
+  if (schedule.destination.empty()) return refuse("Missing Destination");
+  return schedule;
+}
+
+Task<api::Response> change_backups(Backups* backups, ServerContext* context, Requester requester,
+                                   ChangeBackups change) {
+  Command command{.body = std::move(change), .request_id = {}};
+  const auto outcome = co_await commit(context, &requester, std::move(command));
+  if (!outcome) co_return api::error_response(outcome.error());
+  co_return api::json_response(api::to_json(co_await backups->report()));
+}
+
+Task<api::Response> get_backups(Backups* backups, ServerContext* context, Requester requester,
+                                api::Request request, std::string) {
+  const auto options = read_options(request, *context->settings);
+  if (!options) co_return api::error_response(options.error());
+  const auto barrier = co_await await_barrier(context, &requester, *options);
+  if (!barrier) co_return api::error_response(barrier.error());
+  co_return api::json_response(api::to_json(co_await backups->report()));
+}
+
+Task<api::Response> schedule_backups(Backups* backups, ServerContext* context, Requester requester,
+                                     api::Request request, std::string) {
+  auto wanted = parse_backup_schedule(request);
+  if (wanted) wanted = co_await backups->accept(std::move(*wanted));
+  if (!wanted) co_return api::error_response(wanted.error());
+  const backup::DestinationRisk risk = co_await backups->risk_of(wanted->destination);
+  if (risk.is_temporary) co_return api::error_response({ErrorCode::bad_request, risk.reason});
+  const auto trial = co_await backups->try_destination(*wanted);
+  if (!trial) co_return api::error_response(trial.error());
+  ChangeBackups change{.schedule = std::move(*wanted)};
+  api::Response response =
+      co_await change_backups(backups, context, std::move(requester), std::move(change));
+  const std::string& warning = risk.reason.empty() ? *trial : risk.reason;
+  if (!warning.empty()) response.set_header("X-Conclave-Warning", printable(warning));
+  co_return response;
+}
+
+Task<api::Response> stop_backups(Backups* backups, ServerContext* context, Requester requester,
+                                 api::Request, std::string) {
+  auto none = co_await backups->accept({});
+  if (!none) co_return api::error_response(none.error());
+  // Without a command, so that it does not raise the feature level.
+  const api::BackupReport report = co_await backups->report();
+  if (!report.enabled) co_return api::json_response(api::to_json(report));
+  ChangeBackups change{.schedule = std::move(*none)};
+  api::Response response =
+      co_await change_backups(backups, context, std::move(requester), std::move(change));
+  if (response.status == 200) co_await backups->await_last_shipment();
+  co_return response;
+}
+
+Task<api::Response> request_snapshot(Backups* backups, ServerContext* context, Requester requester,
+                                     api::Request, std::string) {
+  const api::BackupReport report = co_await backups->report();
+  if (report.is_paused) co_return api::error_response({ErrorCode::conflict, report.error});
+  if (!report.enabled) {
+    co_return api::error_response(
+        {ErrorCode::conflict, "backups are off: turn them on with `conclave backup schedule`"});
+  }
+  co_return co_await change_backups(backups, context, std::move(requester), {});
+}
+
+Task<api::Response> confirm_recovery(Backups* backups, ServerContext* context, Requester requester,
+                                     api::Request request, std::string) {
+  const auto barrier = co_await await_barrier(context, &requester, {});
+  if (!barrier) co_return api::error_response(barrier.error());
+  if (!request.has_parameter("allow-split-brain")) {
+    const Result<void> is_alone = co_await context->history.check_confirmation();
+    if (!is_alone) co_return api::error_response(is_alone.error());
+  }
+  Federation& federation = context->federation;
+  const Result<bool> had_paused_links =
+      co_await run_on(federation.parts().main, federation.resume());
+  if (!had_paused_links) co_return api::error_response(had_paused_links.error());
+  if (!(co_await backups->report()).is_paused)
+    co_return api::json_response(*had_paused_links ? "true" : "false");
+  api::Response response =
+      co_await change_backups(backups, context, std::move(requester), {.resumes = true});
+  co_return response.status == 200 ? api::json_response("true") : std::move(response);
+}
+
+}  // namespace
+
+void Backups::add_routes(api::Router& router, ServerContext& front) {
+  add_endpoint(router, front, {api::Method::get, "/v1/operator/backup"},
+               std::bind_front(get_backups, this));
+  add_endpoint(router, front, {api::Method::put, "/v1/operator/backup"},
+               std::bind_front(schedule_backups, this));
+  add_endpoint(router, front, {api::Method::del, "/v1/operator/backup"},
+               std::bind_front(stop_backups, this));
+  add_endpoint(router, front, {api::Method::post, "/v1/operator/backup/snapshot"},
+               std::bind_front(request_snapshot, this));
+  add_endpoint(router, front, {api::Method::post, "/v1/operator/confirm-recovery"},
+               std::bind_front(confirm_recovery, this));
+}
+
+}  // namespace conclave::daemon

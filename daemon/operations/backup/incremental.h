@@ -1,0 +1,46 @@
+#pragma once
+
+/// The contents of an incremental backup: the rows that a run of log entries changed. Rows are
+/// shipped instead of commands, so the filter of snapshots (daemon/core/snapshot/backup_rows.h)
+/// applies to them, and a restore needs no state machine. Pure.
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/core/duration.h"
+#include "base/core/result.h"
+#include "daemon/core/store/rows.h"
+
+namespace conclave::daemon::backup {
+
+/// What one log entry did.
+struct Change {
+  std::uint64_t index = 0;
+  Nanos time{};           ///< Unix time at the leader.
+  std::string rows = {};  ///< append_write(), in the order of the writes.
+  bool purges = false;    ///< Not stored.
+};
+using SharedChange = std::shared_ptr<const Change>;
+
+/// `row`: nullopt = erased.
+void append_write(std::string& rows, std::string_view key, std::optional<std::string_view> row);
+using WriteVisitor = FunctionRef<void(std::string_view key, std::optional<std::string_view> row)>;
+/// False if `rows` is malformed.
+bool visit_writes(std::string_view rows, WriteVisitor visit);
+
+/// The last write of each key.
+using Writes = std::map<std::string, std::optional<std::string>, std::less<>>;
+
+/// Compressed. The changes up to the last purge become one, with only the last write of each key.
+/// A change without rows before it has the index and the time of the first of them.
+std::string encode_incremental(std::span<const SharedChange> changes);
+/// Errors: `corrupt`, or `failed` for an incremental backup of a later version.
+Result<std::vector<Change>> decode_incremental(std::string_view incremental);
+
+}  // namespace conclave::daemon::backup

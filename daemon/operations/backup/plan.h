@@ -1,0 +1,80 @@
+#pragma once
+
+/// Decisions from a listing: how far a snapshot can be carried forward, which moments can be
+/// restored, and what retention deletes. Pure.
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/core/result.h"
+#include "daemon/operations/backup/layout.h"
+
+namespace conclave::daemon::backup {
+
+/// A cluster's objects, oldest first.
+struct Inventory {
+  std::vector<StoredSnapshot> snapshots = {};  ///< Complete ones.
+  std::vector<StoredIncremental> incrementals = {};
+};
+
+/// The end of a snapshot and the incremental backups that follow it without a gap.
+struct Reach {
+  Position position = {};
+  Nanos until{};
+
+  static Reach of(const StoredSnapshot& snapshot) { return {snapshot.position, snapshot.time}; }
+  bool is_continued_by(const StoredIncremental& incremental) const;
+  void extend(const StoredIncremental& incremental);
+};
+Reach reach_of(const StoredSnapshot& snapshot, std::span<const StoredIncremental> incrementals);
+
+/// Succeeds if `reach` covers `target` (nullopt = the latest state). Otherwise the error names what
+/// is missing, or `damage` if that is not "", and the last moment that can be reached.
+Result<void> check_reach(const Reach& reach, std::optional<Nanos> target,
+                         const Inventory& inventory, const std::string& damage = {});
+
+/// Whether the snapshot seems to precede `target` only because its clock was behind: earlier
+/// backups had recorded that moment already, and the snapshot's own changes jump over it when the
+/// clock is corrected. A restore of that moment must begin with an earlier snapshot.
+bool is_backdated(const StoredSnapshot& snapshot, Nanos target, const Inventory& inventory);
+
+/// An idle cluster stores an empty incremental backup after this time. It proves that nothing is
+/// missing up to then, and that the cluster lives.
+constexpr Nanos idle_shipment_interval(Nanos ship_interval) {
+  return std::min<Nanos>(12 * ship_interval, std::chrono::minutes(1));
+}
+
+/// Every moment from `from` to `until` can be restored.
+struct Window {
+  Nanos from{};
+  Nanos until{};
+  friend bool operator==(const Window&, const Window&) = default;
+};
+/// Oldest first; there is a gap between any two.
+std::vector<Window> windows_of(const Inventory& inventory);
+
+struct Retention {
+  std::uint64_t count = 1;
+  Nanos max_age{};  ///< Zero = no limit.
+  /// Of the schedule. `count` snapshots at this distance span the time that must stay restorable,
+  /// however many others are requested. For that, the first snapshot of each interval is kept too.
+  Nanos interval{};
+};
+/// Splits `snapshots` (oldest first, complete or not). The newest complete one is always kept, and
+/// incomplete ones after it are in neither list, because a server may be writing them.
+struct Pruning {
+  std::vector<StoredSnapshot> kept = {};  ///< Both oldest first.
+  std::vector<StoredSnapshot> expired = {};
+};
+/// The time between two snapshots counts as two intervals at most, so that a clock that is ahead
+/// cannot make all earlier ones too old.
+Pruning plan_pruning(std::vector<StoredSnapshot> snapshots, Retention retention, Nanos now);
+/// Whether the incremental backup adds nothing to the oldest snapshot that is kept.
+bool is_before(const StoredIncremental& incremental, const StoredSnapshot& oldest);
+
+}  // namespace conclave::daemon::backup

@@ -1,0 +1,46 @@
+#pragma once
+
+/// Keeps a node's list of problems current: a job examines every few seconds and whenever a client
+/// asks, dates what it finds, and exports it as the metric `conclave_problem`. It runs on the loop
+/// of its job runner.
+
+#include <functional>
+#include <string>
+
+#include "api/model/problem.h"
+#include "base/jobs/runner.h"
+#include "base/run/condition.h"
+#include "daemon/operations/problems/evaluate.h"
+
+namespace conclave::daemon::problems {
+
+class Monitor {
+ public:
+  /// `examine` ends within a few seconds, even if other nodes do not answer.
+  Monitor(JobRunner& jobs, std::string node_name, bool is_server,
+          std::function<Task<api::ProblemReport>()> examine);
+
+  /// Returns the result of an examination that began after this call, unfiltered. Concurrent calls
+  /// share one. A slow examination, which waits for dead servers, also serves the calls that
+  /// arrive meanwhile. Fails if the node is stopping. Any loop.
+  Task<Result<api::ProblemReport>> report();
+
+ private:
+  Task<JobResult> run();
+  Task<Result<api::ProblemReport>> await_report();
+  void export_metric();
+
+  JobRunner& jobs_;
+  const std::string node_name_;
+  const bool is_server_;
+  const std::function<Task<api::ProblemReport>()> examine_;
+  Ledger ledger_;
+  api::ProblemReport latest_;
+  // These two are boot times.
+  Nanos began_at_ = Nanos::min();      ///< Of the latest examination, which may be running.
+  Nanos serves_until_ = Nanos::min();  ///< `latest_` serves the calls that arrived until then.
+  Condition examined_{jobs_.loop()};
+  Job& job_;
+};
+
+}  // namespace conclave::daemon::problems

@@ -1,0 +1,72 @@
+// Rules about the clients that press on a server.
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "base/core/humanize.h"
+#include "daemon/operations/problems/rules/rule.h"
+
+namespace conclave::daemon::problems {
+namespace {
+
+Cases memory_budget_spent(const Facts& facts) {
+  Cases cases;
+  for (const NodeFacts& node : facts.nodes) {
+    const api::ClientPressure& clients = node.clients;
+    if (!clients.was_memory_spent) continue;
+    const std::string holder =
+        clients.largest_holder.empty()
+            ? "Its log names the largest holder."
+            : fmt::format("The largest holder was {}, with {}.", clients.largest_holder,
+                          bytes_in_words(static_cast<double>(clients.largest_holder_bytes)));
+    cases.push_back(
+        {node.name, {bytes_in_words(static_cast<double>(clients.memory_budget_bytes)), holder}});
+  }
+  return cases;
+}
+
+Cases client_dominates(const Facts& facts) {
+  Cases cases;
+  for (const NodeFacts& node : facts.nodes) {
+    const api::ClientPressure& clients = node.clients;
+    if (clients.dominant.empty() || std::ranges::count(clients.limited, clients.dominant) > 0) {
+      continue;
+    }
+    cases.push_back(
+        {node.name, {clients.dominant, fmt::format("{:.0f}", clients.dominant_cpu * 100)}});
+  }
+  return cases;
+}
+
+Cases client_limited(const Facts& facts) {
+  std::set<std::string> limited;
+  for (const NodeFacts& node : facts.nodes) {
+    limited.insert(node.clients.limited.begin(), node.clients.limited.end());
+  }
+  if (limited.empty()) return {};
+  const std::vector<std::string> names(limited.begin(), limited.end());
+  return only_if(true, {counted(names.size(), "client"), in_words(names), names.front()});
+}
+
+constexpr Rule client_table[] = {
+    {"memory_budget_spent", Severity::warning, Kind::node, memory_budget_spent,
+     "Clients have spent the memory budget of {0}, {1}, in the last minute. {2} The requests of "
+     "the largest holders wait, and their connections are closed if they do not read.",
+     "Make that client read its responses and events, or raise limits.memory_budget_bytes and "
+     "reload.",
+     "conclave operator clients list -sort=memory"},
+    {"client_dominates", Severity::warning, Kind::node, client_dominates,
+     "{0} has been saturated for over 30 s, mostly by the client {1}, which uses {2}% of a core.",
+     "Fix that client, or limit it.", "conclave operator clients limit -cpu=10% -for=1h {1}"},
+    {"client_limited", Severity::warning, Kind::cluster, client_limited,
+     "An operator has limited the CPU time of {1}: {2}.", "Lift a limit once its client is fixed.",
+     "conclave operator clients unlimit {3}"},
+};
+
+}  // namespace
+
+std::span<const Rule> client_rules() { return client_table; }
+
+}  // namespace conclave::daemon::problems

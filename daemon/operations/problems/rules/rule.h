@@ -1,0 +1,83 @@
+#pragma once
+
+/// A rule is one row of a table: a condition over the facts, and the sentences that describe it.
+/// To add one, write its row in the file for its subject, a case in tests/unit/daemon_problems, one
+/// in tests/e2e/advice that follows its remedy, and a run of scripts/docs. Rules do no I/O.
+///
+/// Besides a case's values, the texts may use {word}, the object quoted for a shell; {unit}, the
+/// systemd unit of the node; and {role}, which is "server" or "client".
+
+#include <cstdint>
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/model/problem.h"
+#include "base/core/humanize.h"
+#include "daemon/operations/problems/facts.h"
+
+namespace conclave::daemon::problems {
+
+enum class Severity : std::uint8_t { critical, warning };
+
+/// What the object of a problem is.
+enum class Kind : std::uint8_t { cluster, node, service, job, queue, lock, datacenter };
+
+/// The clients that see a problem.
+enum class Audience : std::uint8_t {
+  operators,  ///< Those with `operator:read`.
+  readers,    ///< Those that may read the object.
+  anyone,
+};
+
+/// One object that has the problem.
+struct Case {
+  std::string object = {};               ///< {0} in the rule's texts.
+  std::vector<std::string> values = {};  ///< {1}, {2} and so on.
+  Nanos since{};                         ///< Unix time; zero = when the rule first found it.
+  std::optional<FailingCheck> check = {};
+  std::string_view command = {};  ///< Replaces the rule's command. It must be a literal.
+};
+using Cases = std::vector<Case>;
+
+struct Rule {
+  std::string_view name;  ///< Alerts and scripts rely on it, so a released name never changes.
+  Severity severity;
+  Kind kind;
+  Cases (*find)(const Facts& facts);
+  std::string_view evidence;
+  std::string_view remedy;
+  std::string_view command;
+  Audience audience = Audience::operators;
+};
+
+// Within a severity, problems are listed in the order of these tables and of their rows.
+std::span<const Rule> quorum_rules();
+std::span<const Rule> node_rules();
+std::span<const Rule> client_rules();
+std::span<const Rule> security_rules();
+std::span<const Rule> workload_rules();
+std::span<const Rule> datacenter_rules();
+std::span<const Rule> protocol_rules();
+std::span<const Rule> backup_rules();
+
+/// The lines about backups and replica verification, for those of the two that are in the facts.
+std::vector<std::string> backup_notes(const Facts& facts);
+
+/// The lines about refused handshakes, and about new servers that will soon vote.
+std::vector<std::string> peer_notes(const Facts& facts);
+
+/// Whether the server has just joined, keeps up, and only waits for autopilot to give it a vote.
+bool awaits_vote(const ServerFacts& server, Nanos unix_now);
+
+/// Why each node is kept out of the cluster, by name. Those that have got in since are left out.
+std::map<std::string, std::string> refused_nodes(const Facts& facts);
+
+/// One case for the whole cluster, if `holds`.
+inline Cases only_if(bool holds, std::vector<std::string> values = {}) {
+  return holds ? Cases{{.values = std::move(values)}} : Cases{};
+}
+
+}  // namespace conclave::daemon::problems

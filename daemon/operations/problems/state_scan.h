@@ -1,0 +1,85 @@
+#pragma once
+
+/// What the rules need from the replicated state. The scan keeps only the objects that a rule may
+/// report, and takes time in proportion to the catalog, so it runs on a thread of its own.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/model/member.h"
+#include "base/core/duration.h"
+#include "daemon/core/store/rows.h"
+
+namespace conclave::daemon::problems {
+
+struct FailingCheck {
+  std::string node = {};
+  std::string name = {};
+  std::string output = {};  ///< The beginning of its first line.
+};
+
+struct FailingService {
+  std::string name = {};
+  std::uint64_t instances = 0;
+  std::uint64_t critical = 0;
+  /// One of the service's own critical checks; nullopt = only checks of its nodes fail.
+  std::optional<FailingCheck> check = {};
+  bool is_in_panic = false;
+};
+
+struct FailingOnceJob {
+  std::string name = {};
+  std::uint64_t missed = 0;  ///< Consecutive periods without a successful run.
+  bool has_failed = false;   ///< The latest run failed, or lost its lock.
+  // These describe the latest run.
+  std::string host = {};
+  std::optional<std::uint64_t> exit_code = {};
+  Nanos ended{};
+};
+
+struct QueueFacts {
+  std::string name = {};
+  std::uint64_t ready = 0;
+  std::uint64_t taken = 0;
+  std::uint64_t dead = 0;
+  Nanos oldest_ready_at{};  ///< When the oldest ready task was enqueued; zero = none is.
+};
+
+struct LockFacts {
+  std::string name = {};
+  std::uint64_t waiting = 0;
+  Nanos oldest_waiter_at{};
+};
+
+/// The latest move of one of a service's IDs, away from an address that may have been in use.
+struct SharedId {
+  std::string service;
+  std::string id;
+  std::string from;
+  std::string to;
+};
+
+struct StateFacts {
+  std::uint64_t feature_level = 0;  ///< 0 = the state was not scanned.
+  std::uint64_t agents = 0;
+  std::uint64_t services = 0;
+  std::vector<api::Member> servers = {};              ///< Those that have not left.
+  std::vector<api::Member> dead_servers = {};         ///< Autopilot has removed them.
+  std::vector<std::string> failed_nodes = {};         ///< Those that are no servers.
+  std::vector<std::string> nodes_without_agent = {};  ///< Their serfHealth is passing nevertheless.
+  std::vector<FailingCheck> node_checks = {};  ///< One for each node; no serfHealth or maintenance.
+  std::vector<FailingService> failing_services = {};
+  std::vector<FailingOnceJob> jobs = {};
+  std::vector<SharedId> shared_ids = {};
+  std::vector<QueueFacts> queues = {};
+  std::vector<LockFacts> locks = {};       ///< Those with waiters.
+  std::vector<std::string> withheld = {};  ///< The kinds of locks in a grace period.
+};
+
+/// `now` is Unix time.
+StateFacts scan_state(const ReadRows& stored, Nanos now);
+std::vector<SharedId> find_shared_ids(const ReadRows& rows, Nanos now);
+
+}  // namespace conclave::daemon::problems

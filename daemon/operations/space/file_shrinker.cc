@@ -1,0 +1,189 @@
+#include "daemon/operations/space/file_shrinker.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/core/humanize.h"
+#include "base/core/reason_text.h"
+#include "base/run/log.h"
+#include "base/run/run_on.h"
+#include "daemon/core/replica/replica.h"
+#include "daemon/operations/space/shrink_rules.h"
+#include "daemon/operations/space/state_rewrite.h"
+
+namespace conclave::daemon {
+namespace {
+
+constexpr Nanos file_sample_period = std::chrono::seconds(5);
+constexpr Nanos coordination_period = std::chrono::seconds(10);
+/// A round waits so long before it asks again whether a server is still shrinking.
+constexpr Nanos busy_server_pause = std::chrono::milliseconds(500);
+/// After any run, so that a load that needs a large file is not copied again and again.
+constexpr Nanos automatic_run_pause = std::chrono::hours(1);
+constexpr Nanos shrink_timeout = std::chrono::hours(2);
+
+std::string size_text(std::uint64_t bytes) { return bytes_in_words(static_cast<double>(bytes)); }
+
+}  // namespace
+
+FileShrinker::FileShrinker(const ServerCore& core, bool is_automatic)
+    : core_(core),
+      is_automatic_(is_automatic),
+      file_bytes_(core_.metrics.gauge("conclave.state.file_bytes",
+                                      "Size of the state's file, with its unused pages")),
+      completed_(core_.metrics.counter("conclave.state.defrags",
+                                       "Times this server has shrunk its state's file")),
+      run_ended_(core_.main),
+      coordination_(core_.jobs.add({.name = "defrag",
+                                    .scope = JobScope::term,
+                                    .delay = coordination_period,
+                                    .period = coordination_period,
+                                    .end = [this] { end_round(); },
+                                    .run = [this](JobRun run) { return coordinate(run); }})) {
+  core_.jobs.add({.name = "state_file", .period = file_sample_period, .run = [this] {
+                    return sample_file();
+                  }});
+  api::serve(core_.handlers, shrink_files_rpc,
+             [this](const api::RpcPeer&, ShrinkCall call) { return answer(call); });
+}
+
+JobResult FileShrinker::sample_file() {
+  core_.snapshots.remove_transferred();
+  const Store::Usage usage = core_.store.usage();
+  file_bytes_.set(static_cast<double>(usage.file_bytes));
+  is_due_ = is_worth_shrinking(usage, std::exchange(used_before_, usage.data_bytes)) &&
+            is_automatic_ && core_.clock.boot_now() >= next_automatic_run_ &&
+            check_room_for_copy(usage, core_.free_space_min_bytes).has_value();
+  return {};
+}
+
+api::StateFile FileShrinker::own_file() const {
+  const Store::Usage usage = core_.store.usage();
+  return {.file_bytes = std::max(usage.file_bytes, usage.data_bytes),
+          .used_bytes = usage.data_bytes,
+          .is_running = is_running_,
+          .is_due = is_due_};
+}
+
+Task<Result<void>> FileShrinker::shrink_here() { return run_on(core_.main, shrink_on_main()); }
+
+Task<Result<void>> FileShrinker::shrink_on_main() {
+  if (is_running_) {
+    for (const std::uint64_t before = ended_runs_; ended_runs_ == before;)
+      co_await run_ended_.wait_for(shrink_timeout);
+    co_return last_result_;
+  }
+  if (core_.jobs.is_stopped())
+    co_return fail(ErrorCode::unavailable, "the server is shutting down");
+  is_running_ = true;
+  const api::StateFile before = own_file();
+  log_info("store", "defragmenting the state: its file has {}, of which {} are in use",
+           size_text(before.file_bytes), size_text(before.used_bytes));
+  last_result_ = co_await rewrite_state(&core_);
+  if (!last_result_) {
+    log_warn("store", "cannot defragment the state: {}", last_result_.error().message);
+  } else if (!core_.jobs.is_stopped()) {
+    const std::uint64_t after = own_file().file_bytes;
+    completed_.add();
+    file_bytes_.set(static_cast<double>(after));
+    log_info("store", "defragmented the state: its file has {}", size_text(after));
+  }
+  is_running_ = is_due_ = false;
+  next_automatic_run_ = core_.clock.boot_now() + automatic_run_pause;
+  ++ended_runs_;
+  run_ended_.notify_all();
+  co_return last_result_;
+}
+
+Task<Result<api::StateFile>> FileShrinker::answer(ShrinkCall call) {
+  if (call.shrinks) CONCLAVE_CO_TRY(co_await shrink_on_main());
+  co_return own_file();
+}
+
+Task<std::vector<RaftServerView>> FileShrinker::servers_in_order() {
+  RaftConfigurationView view = co_await core_.cluster.raft_configuration();
+  std::ranges::sort(view.servers, {}, [this](const RaftServerView& server) {
+    return std::pair(server.id == core_.node_id, server.name);
+  });
+  co_return std::move(view.servers);
+}
+
+Task<api::StateFile> FileShrinker::ask(RaftServerView server, bool shrinks) {
+  const Nanos timeout = shrinks ? shrink_timeout : shrink_files_rpc.timeout;
+  auto call = server.id == core_.node_id
+                  ? answer({shrinks})
+                  : api::ask(core_.rpc, server.address, shrink_files_rpc, {shrinks}, timeout);
+  Result<api::StateFile> file = co_await std::move(call);
+  if (!file) {
+    const bool is_old = file.error().code == ErrorCode::not_found;
+    file = api::StateFile{.error = is_old ? "its version cannot defragment" : file.error().message};
+  }
+  file->server = std::move(server.name);
+  co_return std::move(*file);
+}
+
+Task<std::vector<api::StateFile>> FileShrinker::files_of(
+    const std::vector<RaftServerView>& servers) {
+  return api::ask_all(core_.main, "state files", servers,
+                      [this](const RaftServerView& server) { return ask(server, false); });
+}
+
+Task<Result<api::DefragReport>> FileShrinker::report(bool begins_round) {
+  return run_on(core_.main, report_on_main(begins_round));
+}
+
+Task<Result<api::DefragReport>> FileShrinker::report_on_main(bool begins_round) {
+  if (!core_.jobs.is_leading()) co_return fail_without_leader();
+  if (begins_round && !std::exchange(is_round_wanted_, true)) {
+    round_errors_.clear();
+    coordination_.wake();
+  }
+  // The sizes are read afterwards, so a report without a running round has its results.
+  api::DefragReport report{.is_running = is_round_wanted_, .term = core_.replica.leader().term};
+  const auto servers = co_await servers_in_order();
+  report.servers = co_await files_of(servers);
+  for (std::size_t n = 0; n < servers.size(); ++n) {
+    const auto failed = round_errors_.find(servers[n].id);
+    if (report.servers[n].error.empty() && failed != round_errors_.end())
+      report.servers[n].error = failed->second;
+  }
+  co_return report;
+}
+
+/// A restore ends a round too, and gives every server a new file anyway.
+void FileShrinker::end_round() {
+  is_round_wanted_ = false;
+  round_errors_.clear();
+}
+
+Task<JobResult> FileShrinker::coordinate(JobRun run) {
+  const auto servers = co_await servers_in_order();
+  const auto files = co_await files_of(servers);
+  // An earlier leader or an etcd client may have begun a run.
+  if (std::ranges::any_of(files, &api::StateFile::is_running)) co_return busy_server_pause;
+  if (is_round_wanted_) {
+    co_await shrink_all(run, servers);
+    co_return JobResult();
+  }
+  const auto due = std::ranges::find_if(files, &api::StateFile::is_due);
+  if (due == files.end()) co_return JobResult();
+  const auto health = co_await core_.cluster.autopilot_report();
+  if (!health || !health->healthy || run.is_cancelled()) co_return JobResult();
+  const api::StateFile after =
+      co_await ask(servers[static_cast<std::size_t>(due - files.begin())], true);
+  if (!after.error.empty())
+    log_warn("store", "{} could not defragment its state: {}", after.server, after.error);
+  co_return JobResult();
+}
+
+Task<void> FileShrinker::shrink_all(JobRun run, std::vector<RaftServerView> servers) {
+  for (const RaftServerView& server : servers) {
+    if (run.is_cancelled()) co_return;
+    const api::StateFile after = co_await ask(server, true);
+    if (!run.is_cancelled()) round_errors_[server.id] = after.error;
+  }
+  if (!run.is_cancelled()) is_round_wanted_ = false;
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,28 @@
+#include "daemon/operations/space/shrink_rules.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/core/humanize.h"
+
+namespace conclave::daemon {
+
+bool is_worth_shrinking(const Store::Usage& usage, std::uint64_t used_before) {
+  const std::uint64_t unused = usage.file_bytes - std::min(usage.file_bytes, usage.data_bytes);
+  const bool is_falling = usage.data_bytes + unused_bytes_min / 16 < used_before;
+  return unused >= unused_bytes_min && unused > usage.data_bytes && !is_falling;
+}
+
+/// Writes go on meanwhile, and the copy gets an eighth more for them.
+Result<void> check_room_for_copy(const Store::Usage& usage, std::uint64_t free_space_min_bytes) {
+  const std::uint64_t needed = usage.data_bytes + usage.data_bytes / 8 + free_space_min_bytes;
+  if (usage.disk_free_bytes >= needed) return {};
+  return fail(ErrorCode::failed, Reason::no_space,
+              fmt::format("a copy of the state needs {} of free disk space, but only {} are free: "
+                          "delete data or free some space first",
+                          bytes_in_words(static_cast<double>(needed)),
+                          bytes_in_words(static_cast<double>(usage.disk_free_bytes))));
+}
+
+}  // namespace conclave::daemon

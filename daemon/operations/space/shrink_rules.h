@@ -1,0 +1,22 @@
+#pragma once
+
+/// When a server's state file is worth shrinking, and whether the disk has room for that.
+
+#include <cstdint>
+
+#include "base/core/result.h"
+#include "daemon/core/store/store.h"
+
+namespace conclave::daemon {
+
+/// Steady writes leave unused pages between two checkpoints, so less than this is not worth a copy.
+inline constexpr std::uint64_t unused_bytes_min = 256 << 20;
+
+/// Whether the file is large and mostly unused. `used_before`: the bytes in use at the previous
+/// sample. While they are falling, a delete is still under way, and the copy would come too early.
+bool is_worth_shrinking(const Store::Usage& usage, std::uint64_t used_before);
+
+/// Fails unless the disk can hold a copy of the state and still has `free_space_min_bytes` free.
+Result<void> check_room_for_copy(const Store::Usage& usage, std::uint64_t free_space_min_bytes);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,194 @@
+#include "daemon/operations/verification/verifier.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/core/uuid.h"
+#include "base/core/version.h"
+#include "base/run/log.h"
+#include "base/run/run_on.h"
+#include "daemon/core/request/authorization/permissions.h"
+#include "daemon/core/request/cluster_state.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/state/verification.h"
+#include "daemon/core/store/damage.h"
+#include "daemon/operations/problems/facts.h"
+#include "daemon/operations/verification/judge.h"
+#include "daemon/operations/verification/report.h"
+#include "daemon/operations/verification/schedule.h"
+#include "raft/core/configuration.h"
+
+namespace conclave::daemon {
+namespace {
+
+constexpr Nanos verifier_period = std::chrono::seconds(1);
+/// Writes cannot reuse the pages of the frozen state. Hashing is given up when the state file has
+/// grown by this much, or by half of the disk's free space.
+constexpr std::uint64_t hashing_growth_bytes_max = std::uint64_t{8} << 30;
+
+bool is_disagreement(const api::VerificationState& state) {
+  return state.last && state.last->result == api::verification_result::disagreement;
+}
+
+/// Runs on the loop of `front`.
+Task<api::VerificationReport> report_on_front(AccessContext* front, ReportSetting setting) {
+  setting.is_available = current_feature_level(*front) >= release_0_3_level;
+  co_return verification_report(read_verification(whole_state(*front).rows()), setting);
+}
+
+}  // namespace
+
+Verifier::Verifier(const ServerCore& core, Nanos interval,
+                   std::function<void(const std::string&)> quarantine)
+    : core_(core),
+      scheduled_interval_(interval),
+      quarantine_(std::move(quarantine)),
+      reader_(core_.store.make_reader()),
+      age_(core_.metrics.gauge("conclave.verification.age_seconds",
+                               "Time since all servers passed a verification, or since the "
+                               "cluster could first verify")),
+      interval_(core_.metrics.gauge("conclave.verification.interval_seconds",
+                                    "Time between scheduled verifications; 0: none are scheduled")),
+      disagreement_(core_.metrics.gauge(
+          "conclave.verification.disagreement",
+          "1 if the last verification found differences or damage, and no agreeing majority")),
+      differing_(
+          core_.metrics.gauge("conclave.verification.differing_servers",
+                              "Servers that differed from the majority in the last verification")),
+      watch_job_(core_.jobs.add({.name = "verification",
+                                 .delay = verifier_period,
+                                 .period = verifier_period,
+                                 .begin = [this] { refresh(); },
+                                 .end = [this] { hasher_.stop(); },
+                                 .run = [this](JobRun) { return watch(); }})),
+      lead_job_(core_.jobs.add({.name = "verification_schedule",
+                                .scope = JobScope::term,
+                                .period = verifier_period,
+                                .run = [this](JobRun run) { return lead(run); }})) {
+  core_.replica.on_verification([this] { on_applied(); });
+  api::serve(
+      core_.handlers, replica_digest_rpc,
+      [this](const api::RpcPeer&, const Result<DigestCall>& call) { return answer_call(call); });
+}
+
+api::VerificationState Verifier::refresh() {
+  api::VerificationState state = read_state();
+  note_verdict(state);
+  show(state);
+  return state;
+}
+
+Task<void> Verifier::add_cluster_facts(problems::Facts* facts, AccessContext* front) {
+  const ReportSetting setting{.interval = scheduled_interval_, .now = facts->now};
+  facts->verification = co_await run_on(front->loop, report_on_front(front, setting));
+}
+
+api::VerificationState Verifier::read_state() { return read_verification(reader_->open().rows()); }
+
+/// Also while the log is replayed, so a server that restarts soon enough still takes part.
+void Verifier::on_applied() {
+  if (watch_job_.is_stopped()) return;
+  const api::VerificationState state = refresh();
+  if (!state.is_running()) {
+    hasher_.discard();
+  } else if (std::exchange(hashed_number_, state.number) != state.number) {
+    abandoned_.clear();
+    percent_ = 0;
+    hasher_.begin(core_.store.freeze());
+    file_bytes_at_mark_ = core_.store.usage().file_bytes;
+  }
+  watch_job_.wake();
+  lead_job_.wake();
+}
+
+void Verifier::note_verdict(const api::VerificationState& state) {
+  if (!state.last || std::exchange(noted_number_, state.last->number) == state.last->number) return;
+  // The leader that would prove that the cluster works without this server may be damaged too.
+  keep_damaged_data(is_disagreement(state));
+  has_reported_damage_ =
+      has_reported_damage_ ||
+      std::ranges::any_of(state.last->servers, [this](const api::VerifiedServer& server) {
+        return server.id == core_.node_id && !server.problem.empty() &&
+               server.incarnation == format_uuid(core_.log.incarnation);
+      });
+  const auto* self = find_differing(*state.last, core_.node_id, core_.log.incarnation);
+  if (self != nullptr) quarantine_reason_ = quarantine_reason(*state.last, *self);
+}
+
+Task<JobResult> Verifier::watch() {
+  // A verdict may also be in the state at the start, or arrive in a snapshot.
+  const api::VerificationState state = refresh();
+  if (!state.is_running() || state.number != hashed_number_) hasher_.discard();
+  limit_growth();
+  if (!core_.jobs.is_leading()) percent_ = hasher_.percent();
+  // Servers may have been removed since the verdict.
+  const auto is_other = [this](const raft::NodeId& id) { return id.value != core_.node_id; };
+  if (!quarantine_reason_.empty() && raft::has_quorum(core_.raft.configuration(), is_other)) {
+    watch_job_.stop();
+    quarantine_(quarantine_reason_);
+  } else if (SkipDamagedRows::has_skipped() && !has_reported_damage_ && !state.is_running()) {
+    co_return co_await report_damage();
+  }
+  co_return JobResult();
+}
+
+/// Background work has met a damaged row. A verification decides what follows from that.
+Task<JobResult> Verifier::report_damage() {
+  if (feature_level(reader_->open().rows()) < release_0_3_level) co_return JobResult();
+  Command command{.body = ChangeVerification{.verb = VerificationVerb::begin}};
+  const auto outcome = co_await core_.replica.propose(std::move(command));
+  if (!outcome) co_return std::unexpected(outcome.error());
+  has_reported_damage_ = true;
+  log_warn("verify", "verification {} was requested because this server has a damaged row",
+           outcome->verification_number());
+  co_return JobResult();
+}
+
+void Verifier::limit_growth() {
+  if (!hasher_.is_hashing()) return;
+  const Store::Usage usage = core_.store.usage();
+  const std::uint64_t growth = usage.file_bytes - std::min(usage.file_bytes, file_bytes_at_mark_);
+  if (growth <= std::min(usage.disk_free_bytes, hashing_growth_bytes_max)) return;
+  hasher_.discard();
+  abandoned_ = "it stopped hashing because writes made its state file grow too much";
+  log_warn("verify", "hashing stopped: the state file has grown by {} bytes meanwhile", growth);
+}
+
+void Verifier::show(const api::VerificationState& state) {
+  const Nanos age = verification_age(state, core_.clock.wall_now());
+  age_.set(std::chrono::duration<double>(age).count());
+  const bool is_available = feature_level(reader_->open().rows()) >= release_0_3_level;
+  interval_.set(is_available ? std::chrono::duration<double>(scheduled_interval_).count() : 0);
+  if (!state.last) return;
+  disagreement_.set(is_disagreement(state) ? 1 : 0);
+  differing_.set(static_cast<double>(std::ranges::count(
+      state.last->servers, api::replica_status::differs, &api::VerifiedServer::status)));
+}
+
+Result<DigestAnswer> Verifier::answer_call(const Result<DigestCall>& call) {
+  if (!call) return fail(ErrorCode::bad_request, "the call cannot be decoded");
+  return own_answer(call->number);
+}
+
+DigestAnswer Verifier::own_answer(std::uint64_t number) {
+  DigestAnswer answer{.node_id = core_.node_id,
+                      .incarnation = format_uuid(core_.log.incarnation),
+                      .version = std::string(conclave_version)};
+  const bool has_mark = hashed_number_ == number;
+  if (has_mark && hasher_.is_hashing()) {
+    answer.progress = hasher_.rows_done();
+    answer.percent = hasher_.percent();
+  } else if (const StateDigest* digest = hasher_.digest(); has_mark && digest != nullptr) {
+    answer.digest = *digest;
+  } else if (has_mark && !abandoned_.empty()) {
+    answer.problem = abandoned_;
+  } else if (read_state().number >= number) {
+    answer.problem = "it restarted or installed a snapshot during the verification";
+  } else {
+    answer.progress = core_.store.applied().index;
+  }
+  return answer;
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,80 @@
+#pragma once
+
+/// A server's state as the source of DNS: for its own DNS server, and for the agents that ask it.
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "agent/dns/directory.h"
+#include "api/rest/router.h"
+#include "api/rpc/upstream.h"
+#include "base/core/rng.h"
+#include "base/run/clock.h"
+#include "base/run/loop.h"
+#include "daemon/core/replica/replica.h"
+#include "daemon/core/request/authorization/token_cache.h"
+#include "daemon/core/state/change_set.h"
+#include "daemon/core/store/store.h"
+#include "daemon/ports/http/context.h"
+
+namespace conclave::daemon {
+
+/// Adds GET /v1/internal/dns/{service|node|query|owner}/<name>, which agents call for their DNS.
+/// The response is a finding (agent/dns/finding_record.h), also if nothing was found. It can block
+/// and be stale like other reads. Only for connections between nodes. `context` must outlive the
+/// router.
+void add_dns_routes(api::Router& router, ServerContext& context);
+
+/// Looks up findings in the state, and gets changes from main. So DNS shows a write as soon as it
+/// has been acknowledged, and costs main nothing while nothing changes.
+class StoreDirectory final : public dns::Directory {
+ public:
+  /// References must outlive this object. `reader` belongs to the loop `reading`, which
+  /// is main or the DNS loop. `node_name` is this server's.
+  StoreDirectory(Loop& reading, Loop& dns_loop, const Clock& clock, Replica& replica,
+                 Reader& reader, std::string node_name, Rng rng);
+
+  /// With access control DNS shows what the holder of `token()` may see, or of the anonymous one.
+  /// Before the first find(), and again when settings or token have changed. Any loop.
+  void permit(std::shared_ptr<const ServerSettings> settings, std::function<std::string()> token);
+  /// What depends on other datacenters is asked there. Before the first find().
+  void ask_elsewhere_through(api::Upstream& upstream) { upstream_ = &upstream; }
+
+  /// Call on main after each committed batch.
+  void publish(const std::shared_ptr<const ChangeSet>& changes);
+
+  Task<Result<dns::Finding>> find(dns::Subject subject, dns::Freshness freshness) override;
+  /// Nothing to do: all changes are reported.
+  void let_go(const dns::Subject&) override {}
+  Nanos last_contact() const override;
+  void tell(dns::ChangeListener* listener) override { listener_ = listener; }
+
+ private:
+  Task<Result<dns::Finding>> look(dns::Subject subject);
+  Result<dns::Finding> look_in(const ReadRows& rows, const dns::Subject& subject,
+                               std::uint64_t acl_changes);
+  Task<Result<dns::Finding>> ask(dns::Subject subject, dns::Freshness freshness);
+  Result<api::SharedGrant> grant(const ReadRows& rows, const GrantSettings& settings,
+                                 std::uint64_t acl_changes, Nanos now);
+  void pass_on(const ChangeSet& changes);
+
+  Loop& reading_;
+  Loop& dns_loop_;
+  const Clock& clock_;
+  Replica& replica_;
+  Reader& reader_;
+  const std::string node_name_;
+  api::Upstream* upstream_ = nullptr;
+  std::atomic<std::uint64_t> acl_changes_ = 0;
+  dns::ChangeListener* listener_ = nullptr;
+  // These belong to the reading loop.
+  Rng rng_;
+  std::shared_ptr<const ServerSettings> settings_ = std::make_shared<const ServerSettings>();
+  std::function<std::string()> token_;
+  TokenCache grants_;
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,88 @@
+#pragma once
+
+/// One call on the etcd port while it is served, over gRPC or the gateway.
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "api/admission/admission.h"
+#include "api/grpc/call.h"
+#include "daemon/cluster/members/operations.h"
+#include "daemon/core/request/list_output.h"
+#include "daemon/ports/etcd/server/large_requests.h"
+#include "daemon/ports/etcd/service/keyspace.h"
+
+namespace conclave::daemon {
+class SnapshotService;
+}  // namespace conclave::daemon
+
+namespace conclave::daemon::etcd {
+
+/// What the calls of one loop work with.
+struct Services {
+  Keyspace& keyspace;
+  ClusterOperations& cluster;
+  SnapshotService& snapshots;
+  std::function<Task<Result<void>>()> defragment;  ///< Shrinks this server's state file.
+};
+
+struct Call {
+  Services& services;
+  LargeRequests& large_requests;
+  api::GrpcCall grpc;
+  Client client;
+  /// The client wants an error instead of waiting while there is no leader.
+  bool needs_leader = false;
+  bool is_write = false;
+  /// The call reports on this server's health, so it is answered whether or not that is good.
+  bool is_probe = false;
+  Nanos deadline = Nanos::max();  ///< Of the boot clock.
+  api::AuditScope audit = {};
+  LargeRequests::Ticket large_request = nullptr;
+
+  Keyspace* keyspace() const { return &services.keyspace; }
+
+  /// Why a call that waits must end now, if it must.
+  std::optional<GrpcStatus> interruption() const;
+  /// Await it at once, after a check of interruption(). Returns early when anything happens.
+  auto wait(Nanos timeout = std::chrono::minutes(10)) {
+    return grpc.exchange().wait(prepare_wait(timeout));
+  }
+  /// Makes room for a large request that is arriving, and returns how long the call may sleep.
+  Nanos prepare_wait(Nanos timeout);
+};
+
+/// Counts a watch in its client's account, and its memory against the budget.
+class CountedWatch {
+ public:
+  CountedWatch(const Call& call, Interval keys);
+  ~CountedWatch() { account_->watches.add(-1); }
+  CountedWatch(const CountedWatch&) = delete;
+  CountedWatch& operator=(const CountedWatch&) = delete;
+
+ private:
+  const std::shared_ptr<ClientAccount> account_;
+  const HeldMemory memory_;
+};
+
+/// The token in the metadata or the headers of a request; "" = none.
+std::string token_in(const api::Request& request);
+
+/// Writes the call's audit entry, if that has not been done. A response is sent only afterwards.
+Task<void> finish_audit(Call* call, GrpcStatus status);
+/// Returns when the client has read most of what was sent, and has a turn (service/pacing.h).
+Task<GrpcResult<void>> await_room(Call* call);
+/// True if a call that has checked interruption() may take another step without await_room().
+bool has_room(Call& call);
+/// Waits for the client's turn, and fails if the call is no longer wanted then.
+Task<GrpcResult<void>> await_call_turn(Call* call);
+/// Returns in a turn of the client, when a request has arrived or the input has ended.
+Task<GrpcResult<void>> await_request(Call* call);
+/// Sends an encoded response. A large one goes in pieces, as fast as the client reads.
+Task<GrpcResult<void>> send_body(Call* call, ListBody body);
+
+}  // namespace conclave::daemon::etcd

@@ -1,0 +1,265 @@
+#include "daemon/ports/etcd/server/elections.h"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <set>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "daemon/ports/etcd/service/events.h"
+#include "daemon/ports/etcd/service/kv.h"
+#include "daemon/ports/etcd/service/leases.h"
+
+namespace conclave::daemon::etcd {
+namespace {
+
+/// Of the lease that the server grants if the request names none.
+constexpr std::int64_t default_lease_ttl = 60;
+constexpr std::size_t settled_claims_max = 4096;
+
+/// In etcd these services are clients of the others, so their errors lose their codes. UNAVAILABLE
+/// is kept, because clients retry on it, and so is the end of the call's own deadline.
+std::unexpected<GrpcStatus> passed_on(GrpcStatus status) {
+  if (status.code != GrpcCode::unavailable && status.code != GrpcCode::deadline_exceeded)
+    status.code = GrpcCode::unknown;
+  return std::unexpected(std::move(status));
+}
+
+std::unexpected<GrpcStatus> election_error(std::string text) {
+  return api::fail_call(GrpcCode::unknown, std::move(text));
+}
+
+RequestOp op_of(RangeRequest range) {
+  return {.request_range = std::move(range), .request_txn = {}};
+}
+RequestOp op_of(PutRequest put) { return {.request_put = std::move(put), .request_txn = {}}; }
+RequestOp op_of(DeleteRangeRequest erase) {
+  return {.request_delete_range = std::move(erase), .request_txn = {}};
+}
+
+/// Runs `success` if the key was created at that revision (0 = if it does not exist).
+Task<GrpcResult<TxnResponse>> if_created_at(Call* call, std::string key, std::int64_t revision,
+                                            RequestOp success,
+                                            std::vector<RequestOp> failure = {}) {
+  TxnRequest request{.compare = {{.target = CompareTarget::create,
+                                  .key = std::move(key),
+                                  .create_revision = revision}},
+                     .success = {std::move(success)},
+                     .failure = std::move(failure)};
+  return decoded_txn(call->keyspace(), &call->client, std::move(request));
+}
+
+RangeRequest oldest_candidate(const std::string& name) {
+  return {.key = name + "/",
+          .range_end = prefix_end(name + "/"),
+          .limit = 1,
+          .sort_order = SortOrder::ascend,
+          .sort_target = SortTarget::create};
+}
+
+/// Returns when one of these ranges may have changed after `revision`.
+Task<GrpcResult<void>> await_change(Call* call, std::vector<Interval> ranges,
+                                    std::int64_t revision) {
+  Keyspace* const keyspace = call->keyspace();
+  const CountedWatch counted(*call, ranges.front());
+  std::deque<Subscription> subscriptions;
+  for (const Interval& keys : ranges)
+    subscriptions.emplace_back(keyspace->feed, keys, revision + 1,
+                               [call] { call->grpc.exchange().wake(); });
+  for (;;) {
+    if (auto reason = call->interruption()) co_return std::unexpected(std::move(*reason));
+    const auto due = std::ranges::find_if(subscriptions, &Subscription::is_due);
+    if (due == subscriptions.end()) {
+      co_await call->wait();
+      continue;
+    }
+    CONCLAVE_CO_TRY(co_await await_room(call));
+    CONCLAVE_CO_TRY_ASSIGN(const auto events, co_await read_events(keyspace, &call->client, &*due,
+                                                                   {}, due->through()));
+    if (events.batch.events > 0 || events.batch.compact_revision != 0) co_return GrpcResult<void>();
+  }
+}
+
+/// A call's key, and its right to delete it.
+struct Candidate {
+  LeaderKey own;
+  std::int64_t claim = 0;  ///< 0 = the call must leave the key.
+  bool has_created = false;
+};
+
+/// Creates the client's key, or takes it over.
+Task<GrpcResult<Candidate>> enter_queue(Call* call, CampaignRequest request, bool updates_value) {
+  if (request.lease == 0) {
+    CONCLAVE_CO_TRY_ASSIGN(const auto granted, co_await grant_lease(call->keyspace(), &call->client,
+                                                                    {.ttl = default_lease_ttl}));
+    request.lease = granted.id;
+  }
+  LeaderKey own{.name = request.name,
+                .key = fmt::format("{}/{:x}", request.name, request.lease),
+                .lease = request.lease};
+  PutRequest put{.key = own.key, .value = request.value, .lease = own.lease};
+  for (;;) {
+    std::vector<RequestOp> read = {op_of(RangeRequest{.key = own.key})};
+    CONCLAVE_CO_TRY_ASSIGN(const auto entered,
+                           co_await if_created_at(call, own.key, 0, op_of(put), std::move(read)));
+    own.rev = entered.header.revision;
+    if (entered.succeeded) co_return Candidate{own, own.rev, true};
+    const KeyValue& known = entered.responses.front().response_range->kvs.front();
+    own.rev = known.create_revision;
+    PutRequest again = put;
+    if (!updates_value) again.value = known.value;
+    // No call can delete that key any more, so a holder that asks again writes nothing, as in etcd.
+    if (again.value == known.value && call->keyspace()->settled_claims.contains(known.mod_revision))
+      co_return Candidate{own};
+    CONCLAVE_CO_TRY_ASSIGN(const auto claimed,
+                           co_await if_created_at(call, own.key, own.rev, op_of(std::move(again))));
+    if (claimed.succeeded)
+      co_return Candidate{own, call->interruption() ? 0 : claimed.header.revision};
+  }
+}
+
+Task<void> leave_queue(Call* call, const Candidate* candidate) {
+  const LeaderKey& own = candidate->own;
+  RequestOp erase = op_of(DeleteRangeRequest{.key = own.key});
+  if (!candidate->has_created) {
+    const RangeRequest all = oldest_candidate(own.name);
+    TxnRequest unless_oldest{.compare = {{.result = CompareResult::greater,
+                                          .target = CompareTarget::create,
+                                          .key = all.key,
+                                          .create_revision = own.rev - 1,
+                                          .range_end = all.range_end}},
+                             .failure = {std::move(erase)}};
+    erase = {.request_txn = {std::move(unless_oldest)}};
+  }
+  TxnRequest request{
+      .compare = {{.target = CompareTarget::mod, .key = own.key, .mod_revision = candidate->claim}},
+      .success = {std::move(erase)}};
+  std::ignore = co_await decoded_txn(call->keyspace(), &call->client, std::move(request));
+}
+
+void settle_claim(Keyspace& keyspace, std::int64_t claim) {
+  std::set<std::int64_t>& settled = keyspace.settled_claims;
+  settled.insert(claim);
+  if (settled.size() > settled_claims_max) settled.erase(settled.begin());
+}
+
+/// Returns when the key is the oldest. It fails as soon as the key is gone.
+Task<GrpcResult<ResponseHeader>> await_turn(Call* call, const LeaderKey* own, const char* expired) {
+  RangeRequest ahead = oldest_candidate(own->name);
+  ahead.sort_order = SortOrder::descend;
+  ahead.serializable = ahead.keys_only = true;
+  ahead.max_create_revision = own->rev - 1;
+  for (;;) {
+    CONCLAVE_CO_TRY_ASSIGN(const auto found,
+                           co_await if_created_at(call, own->key, own->rev, op_of(ahead)));
+    if (!found.succeeded) co_return election_error(expired);
+    const std::vector<KeyValue>& others = found.responses.front().response_range->kvs;
+    if (others.empty() && !ahead.serializable) co_return found.header;
+    // A server that is cut off must not grant a lock whose lease has ended since.
+    ahead.serializable = !others.empty();
+    if (others.empty()) continue;
+    std::vector<Interval> keys = {{others.front().key}, {own->key}};
+    CONCLAVE_CO_TRY(co_await await_change(call, std::move(keys), found.header.revision));
+  }
+}
+
+Task<GrpcResult<CampaignResponse>> take_turn(Call* call, CampaignRequest request, bool is_lock) {
+  // A cancelled call must still find its key and delete it. await_change() ends its wait.
+  call->client.requester.cancellation = {};
+  const auto candidate = co_await enter_queue(call, std::move(request), !is_lock);
+  if (!candidate) co_return passed_on(candidate.error());
+  auto header =
+      co_await await_turn(call, &candidate->own,
+                          is_lock ? "mutex: session is expired" : "election: session is expired");
+  // The client may have given up while the last read waited for its turn.
+  const auto reason = call->interruption();
+  if (header && reason && reason->code != GrpcCode::unavailable) header = std::unexpected(*reason);
+  if (header) {
+    settle_claim(*call->keyspace(), candidate->claim);
+    co_return CampaignResponse{*header, candidate->own};
+  }
+  // A server that has lost its leader cannot write, so the client keeps its place and asks another.
+  const bool can_write =
+      header.error().code != GrpcCode::unavailable || call->grpc.exchange().is_stopping;
+  if (can_write && candidate->claim != 0) co_await leave_queue(call, &*candidate);
+  co_return passed_on(header.error());
+}
+
+Task<GrpcResult<TxnResponse>> run_operation(Call* call, RequestOp op) {
+  return decoded_txn(call->keyspace(), &call->client, {.success = {std::move(op)}});
+}
+
+std::unexpected<GrpcStatus> leader_missing() {
+  return election_error(R"("leader" field must be provided)");
+}
+
+}  // namespace
+
+Task<GrpcResult<LockResponse>> lock(Call* call, CampaignRequest request) {
+  request.value.clear();
+  CONCLAVE_CO_TRY_ASSIGN(auto held, co_await take_turn(call, std::move(request), true));
+  co_return LockResponse{held.header, std::move(held.leader.key)};
+}
+
+Task<GrpcResult<HeaderResponse>> unlock(Call* call, UnlockRequest request) {
+  const auto deleted =
+      co_await run_operation(call, op_of(DeleteRangeRequest{.key = std::move(request.key)}));
+  if (!deleted) co_return passed_on(deleted.error());
+  co_return HeaderResponse{deleted->header};
+}
+
+Task<GrpcResult<CampaignResponse>> campaign(Call* call, CampaignRequest request) {
+  return take_turn(call, std::move(request), false);
+}
+
+Task<GrpcResult<HeaderResponse>> proclaim(Call* call, ProclaimRequest request) {
+  if (!request.leader) co_return leader_missing();
+  const LeaderKey& own = *request.leader;
+  if (own.rev <= 0) co_return election_error("election: not leader");
+  const auto written = co_await if_created_at(
+      call, own.key, own.rev,
+      op_of(PutRequest{.key = own.key, .value = request.value, .lease = own.lease}));
+  if (!written) co_return passed_on(written.error());
+  if (!written->succeeded) co_return election_error("election: not leader");
+  co_return HeaderResponse{written->header};
+}
+
+Task<GrpcResult<HeaderResponse>> resign(Call* call, ProclaimRequest request) {
+  if (!request.leader) co_return leader_missing();
+  const LeaderKey& own = *request.leader;
+  const auto deleted =
+      co_await if_created_at(call, own.key, own.rev, op_of(DeleteRangeRequest{.key = own.key}));
+  if (!deleted) co_return passed_on(deleted.error());
+  co_return HeaderResponse{deleted->header};
+}
+
+Task<GrpcResult<LeaderResponse>> leader(Call* call, LeaderRequest request) {
+  const auto found = co_await run_operation(call, op_of(oldest_candidate(request.name)));
+  if (!found) co_return passed_on(found.error());
+  const std::vector<KeyValue>& oldest = found->responses.front().response_range->kvs;
+  if (oldest.empty()) co_return election_error("election: no leader");
+  co_return LeaderResponse{found->header, oldest.front()};
+}
+
+Task<GrpcResult<void>> observe(Call* call, LeaderRequest request) {
+  const RangeRequest candidates = oldest_candidate(request.name);
+  for (std::optional<KeyValue> sent;;) {
+    if (auto room = co_await await_room(call); !room) co_return room;
+    const auto found = co_await run_operation(call, op_of(candidates));
+    if (!found) co_return passed_on(found.error());
+    const std::vector<KeyValue>& oldest = found->responses.front().response_range->kvs;
+    if (!oldest.empty() && oldest.front() != sent)
+      call->grpc.send(LeaderResponse{found->header, sent.emplace(oldest.front())});
+    std::vector<Interval> keys = {interval_of(candidates)};
+    if (auto changed = co_await await_change(call, std::move(keys), found->header.revision);
+        !changed)
+      co_return changed;
+  }
+}
+
+}  // namespace conclave::daemon::etcd

@@ -1,0 +1,38 @@
+#include "daemon/ports/etcd/server/probe_port.h"
+
+#include <utility>
+
+#include "api/rest/origins.h"
+#include "daemon/ports/etcd/server/probes.h"
+
+namespace conclave::daemon::etcd {
+namespace {
+
+api::Response probe_refusal(int status, std::string text) {
+  api::Response response;
+  response.status = status;
+  response.content_type = "text/plain; charset=utf-8";
+  response.body = std::move(text);
+  return response;
+}
+
+}  // namespace
+
+ProbePort::ProbePort(Keyspace& keyspace, std::vector<std::string> own_names)
+    : keyspace_(keyspace),
+      own_names_(std::move(own_names)),
+      serve_([this](std::shared_ptr<api::Exchange> exchange) {
+        return serve_probe(&keyspace_, std::move(exchange), MetricsAccess::open);
+      }) {}
+
+Task<api::Response> ProbePort::handle(api::Request request) {
+  if (api::is_rebound(request, own_names_))
+    co_return probe_refusal(403, "requests from pages of other web sites are refused\n");
+  co_return api::serve_exchange(keyspace_.context.loop, serve_, std::move(request));
+}
+
+api::Response ProbePort::body_too_large(const api::Request&, std::uint64_t) const {
+  return probe_refusal(413, "this port has only probes and metrics, which take no body\n");
+}
+
+}  // namespace conclave::daemon::etcd

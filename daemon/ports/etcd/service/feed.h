@@ -1,0 +1,132 @@
+#pragma once
+
+/// Tells the watchers of one loop which revisions concern them. It reads each new entry of the log
+/// once, and only marks the watchers whose range has the key. They read their events themselves, as
+/// fast as their clients take them, so a slow watcher costs no memory and holds up no other.
+///
+/// A marked watcher leaves the feed's index until it has caught up. So a change costs the feed
+/// nothing for a watcher that is already due.
+
+#include <boost/intrusive/list.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/run/loop.h"
+#include "base/run/metrics.h"
+#include "daemon/core/store/store.h"
+#include "daemon/core/tables/etcd/keyspace.h"
+#include "daemon/ports/etcd/service/interval_index.h"
+#include "daemon/ports/etcd/service/log_index.h"
+
+namespace conclave::daemon::etcd {
+
+class Feed;
+
+/// A range of keys, and a position in the log.
+class Subscription : private IntervalIndex::Node {
+ public:
+  /// `start`: the first revision of interest. `on_due` is called when is_due() becomes true,
+  /// possibly at once. It must not create or destroy subscriptions.
+  Subscription(Feed& feed, Interval keys, std::int64_t start, std::function<void()> on_due);
+  ~Subscription();
+  Subscription(const Subscription&) = delete;
+  Subscription& operator=(const Subscription&) = delete;
+
+  Interval keys() const { return interval; }
+  /// True if there may be events from from() on. Otherwise there are none up to Feed::revision().
+  bool is_due() const { return state_ == State::due; }
+  Place from() const { return from_; }
+  /// A revision that can be read, and is not before from(). Requires is_due().
+  std::int64_t through() const;
+  /// True if the log has only a few entries from from() to the end of that revision.
+  bool is_near(std::int64_t revision) const;
+  /// The events before `place` were read. Requires is_due().
+  void advance(Place place);
+
+ private:
+  friend class Feed;
+  using Future = std::multimap<Place, Subscription*>;
+  enum class State : std::uint8_t {
+    due,
+    idle,    ///< In Feed::idle_.
+    future,  ///< In Feed::future_.
+  };
+
+  Feed& feed_;
+  const std::string key_;
+  const std::string end_;
+  const std::function<void()> on_due_;
+  Place from_;
+  State state_ = State::due;
+  Future::iterator future_place_;
+  /// Null after the feed's end. Coroutine frames may outlive it.
+  const std::weak_ptr<const bool> is_feed_alive_;
+};
+
+struct FeedWaiter
+    : boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
+  explicit FeedWaiter(std::function<void()> on_progress) : wake(std::move(on_progress)) {}
+  const std::function<void()> wake;
+};
+
+class Feed {
+ public:
+  /// In one iteration of the loop, the feed marks or wakes at most so many watchers.
+  static constexpr std::size_t step_watchers_max = 256;
+
+  /// All references outlive this object.
+  Feed(Loop& loop, Reader& reader, Gauge& watchers)
+      : loop_(loop), reader_(reader), watchers_(watchers) {}
+
+  /// Call it after each change to the keyspace.
+  void read_soon();
+  /// Call it after a restore.
+  void forget_log() { log_index_.clear(); }
+  /// All subscriptions know of their events up to this revision.
+  std::int64_t revision() const { return next_.revision - 1; }
+  /// Wakes the waiter once, after revision() has next grown.
+  void wake_after_progress(FeedWaiter& waiter);
+
+  /// Takes one step of a search (log_index.h).
+  bool search(ChangeSearch& search);
+  /// Advances a due subscription towards its next event, by one step of a search.
+  void skip_to_event(Subscription& subscription);
+
+ private:
+  friend class Subscription;
+  using Waiters = boost::intrusive::list<FeedWaiter, boost::intrusive::constant_time_size<false>>;
+
+  void add(Subscription& subscription, std::int64_t start);
+  void remove(Subscription& subscription);
+  void set_state(Subscription& subscription, Subscription::State state);
+  void take_step();
+  bool wake_waiters();
+  bool read_slice();
+  bool mark(std::optional<std::string_view> key, Place first, Place end);
+
+  Loop& loop_;
+  Reader& reader_;
+  Gauge& watchers_;
+  std::size_t subscriptions_ = 0;
+  std::uint64_t last_number_ = 0;
+  IntervalIndex idle_;
+  Subscription::Future future_;  ///< A change of their keys came before their start.
+  Waiters waiting_;
+  Waiters woken_;  ///< The revision has grown for these.
+  LogIndex log_index_;
+  Place next_;
+  /// The revisions after this one are known to have few entries, as far as the feed has read them.
+  std::int64_t last_large_revision_ = 0;
+  std::size_t step_watchers_ = 0;  ///< Marked or woken in the current step.
+  bool is_reading_ = false;
+  const std::shared_ptr<const bool> is_alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace conclave::daemon::etcd

@@ -1,0 +1,67 @@
+#pragma once
+
+/// The background work of the etcd keyspace. The leader ends leases, compacts and sweeps, also if
+/// it has no etcd port itself. Every server publishes its client URL and keeps its ServerStatus
+/// current. Main thread.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/run/clock.h"
+#include "base/run/metrics.h"
+#include "daemon/core/expiry/timer_kinds.h"
+#include "daemon/core/replica/growth_guard.h"
+#include "daemon/core/replica/replica.h"
+#include "daemon/core/store/store.h"
+#include "daemon/ports/etcd/service/compaction_policy.h"
+#include "daemon/ports/etcd/service/keyspace.h"
+
+namespace conclave::daemon::etcd {
+
+struct RaftFacts {
+  std::uint64_t cluster_id = 0;  ///< 0 = this server has no cluster yet.
+  std::uint64_t term = 0;
+  std::uint64_t commit_index = 0;
+};
+
+class KeyspaceJobs {
+ public:
+  struct Setting {
+    Options options;
+    SpaceLimits limits;
+    std::string node_id;
+    std::function<RaftFacts()> read_raft;
+  };
+
+  KeyspaceJobs(const ReplicaJobParts& parts, Store& store, Metrics& metrics, Setting setting);
+
+  Shared shared() { return {setting_.options, facts_, timers_}; }
+
+ private:
+  void update_raft_facts();
+  JobResult update_sizes();
+  Task<Result<void>> compact_if_due();
+  Task<JobResult> compact_and_sweep(JobRun run);
+  Advertisement advertisement();
+
+  JobRunner& jobs_;
+  Replica& replica_;
+  Store& store_;
+  const Clock& clock_;
+  const Setting setting_;
+  Reader& reader_;
+  ServerStatus facts_;
+  LeaseExpiry timers_;
+  CompactionPolicy policy_;
+  GrowthGuard space_;
+  std::vector<Gauge*> gauges_;  ///< In the order of their table.
+  Gauge& has_leader_;
+  Counter& leader_changes_;
+  Counter& compactions_;
+  std::uint64_t leader_term_ = 0;  ///< The term of the last leader that was counted.
+  std::int64_t sweep_target_ = 0;  ///< The oldest watchable revision at the last run.
+};
+
+}  // namespace conclave::daemon::etcd

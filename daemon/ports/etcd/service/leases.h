@@ -1,0 +1,23 @@
+#pragma once
+
+/// The Lease service. Upkeep times the leases on the leader.
+
+#include "api/etcd/lease.h"
+#include "daemon/core/request/list_output.h"
+#include "daemon/ports/etcd/service/keyspace.h"
+
+namespace conclave::daemon::etcd {
+
+Task<GrpcResult<LeaseResponse>> grant_lease(Keyspace* keyspace, const Client* client,
+                                            LeaseGrantRequest request);
+Task<GrpcResult<HeaderResponse>> revoke_lease(Keyspace* keyspace, const Client* client,
+                                              LeaseId request);
+/// A lease that has ended is no error: its TTL is 0.
+Task<GrpcResult<LeaseResponse>> renew_lease(Keyspace* keyspace, const Client* client,
+                                            LeaseId request);
+Task<GrpcResult<ListBody>> time_to_live(Keyspace* keyspace, const Client* client,
+                                        LeaseTimeToLiveRequest request);
+Task<GrpcResult<ListBody>> list_leases(Keyspace* keyspace, const Client* client,
+                                       EmptyMessage request);
+
+}  // namespace conclave::daemon::etcd

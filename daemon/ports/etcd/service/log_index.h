@@ -1,0 +1,76 @@
+#pragma once
+
+/// Finds the entries of the log that change a range of keys, so that watchers do not each scan the
+/// log. The first search that reaches a part of the log reads it, and caches its keys in sorted
+/// order. The other searches look their range up there. Pure; one thread.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "daemon/core/store/rows.h"
+#include "daemon/core/tables/etcd/keyspace.h"
+
+namespace conclave::daemon::etcd {
+
+/// Entries of the log. Both places are included.
+struct LogSpan {
+  Place first;
+  Place last;
+};
+
+struct ChangeSearch {
+  Interval keys;
+  Place from;
+  /// A published revision. The search lowers it if it stops earlier, but not below that of `from`.
+  std::int64_t through = 0;
+  /// When the search is complete, these contain all changes of the keys from `from` to the end of
+  /// `through`. They are in order, and may contain other entries too.
+  std::vector<LogSpan> spans = {};
+  Place reached = from;     ///< The changes before this place are in `spans`.
+  std::size_t changes = 0;  ///< Found so far.
+};
+
+class LogIndex {
+ public:
+  /// One step reads at most one block of the log.
+  static constexpr std::size_t block_entries_max = 2048;
+  static constexpr std::size_t cached_bytes_max = 16 << 20;
+
+  /// Takes one step. Returns true if the search is complete. A search of erased history ends with a
+  /// span, whose reader then finds the gap.
+  bool search(const ReadRows& rows, ChangeSearch& search);
+  void clear();
+
+ private:
+  struct Change {
+    Place place;
+    std::string key;
+  };
+  /// All entries from the place that is its key in `blocks_`, and before `end`.
+  struct Block {
+    Place end;
+    std::vector<Change> changes = {};
+    std::vector<std::uint16_t> by_key = {};  ///< Positions in `changes`.
+    std::size_t key_bytes = 0;
+    std::uint64_t last_use = 0;
+
+    std::size_t bytes() const;
+    void find(ChangeSearch& search) const;
+  };
+  using Blocks = std::map<Place, Block>;
+
+  Blocks::iterator find_block(Place place);
+  Blocks::iterator read_block(const ReadRows& rows, Place from, Place end);
+  /// Appends the next block to this one, if they are adjacent and small.
+  bool join_next(Blocks::iterator block);
+  void evict();
+
+  Blocks blocks_;
+  std::size_t cached_bytes_ = 0;
+  std::uint64_t uses_ = 0;
+};
+
+}  // namespace conclave::daemon::etcd

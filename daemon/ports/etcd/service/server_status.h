@@ -1,0 +1,39 @@
+#pragma once
+
+/// What responses say about this server. Upkeep writes most of it on main; any loop reads it.
+
+#include <atomic>
+#include <cstdint>
+#include <string_view>
+
+#include "base/core/hash.h"
+#include "daemon/ports/etcd/service/token_uses.h"
+
+namespace conclave::daemon::etcd {
+
+/// etcd's id of the server with that node id. Positive, for clients without unsigned integers.
+inline std::uint64_t member_id_of(std::string_view node_id) { return hash64(node_id) >> 1 | 1; }
+
+inline constexpr std::string_view upgrade_needed =
+    "the etcd API takes no writes until every server is reachable and runs 0.3.0 or later; "
+    "`conclave doctor` names the others";
+
+struct ServerStatus {
+  const std::uint64_t member_id;
+  const std::uint64_t quota_bytes;  ///< 0 = none.
+  std::atomic<std::uint64_t> cluster_id = 0;
+  std::atomic<std::uint64_t> term = 0;
+  std::atomic<std::uint64_t> commit_index = 0;
+  std::atomic<std::uint64_t> file_bytes = 0;
+  std::atomic<std::uint64_t> used_bytes = 0;
+  /// The quota, or else what the disk has room for.
+  std::atomic<std::uint64_t> capacity_bytes = 0;
+  std::atomic<bool> is_out_of_space = false;
+  std::atomic<bool> awaits_upgrade = false;  ///< The feature level could not be raised.
+  /// The highest revision in a response of this server. A follower learns the outcome of a write
+  /// before it applies it, so reads of its own state wait for this revision.
+  std::atomic<std::int64_t> acknowledged_revision = 0;
+  TokenUses token_uses = {};
+};
+
+}  // namespace conclave::daemon::etcd

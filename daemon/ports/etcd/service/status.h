@@ -1,0 +1,24 @@
+#pragma once
+
+/// What this server knows about itself and the others, and alarms.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/etcd/cluster.h"
+#include "daemon/ports/etcd/service/keyspace.h"
+
+namespace conclave::daemon::etcd {
+
+/// Those raised by hand, and NOSPACE while this server is out of space, which ends by itself.
+std::vector<AlarmMember> active_alarms(const Keyspace& keyspace);
+/// Where clients reach the server with that node id; "" if it has no etcd port.
+std::string client_url_of(const Keyspace& keyspace, std::string_view node_id);
+
+Task<GrpcResult<StatusResponse>> server_status(Keyspace* keyspace, const Client* client,
+                                               EmptyMessage request);
+Task<GrpcResult<AlarmResponse>> alarm(Keyspace* keyspace, const Client* client,
+                                      AlarmRequest request);
+
+}  // namespace conclave::daemon::etcd

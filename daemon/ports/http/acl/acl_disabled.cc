@@ -1,0 +1,23 @@
+// What there is no access control for: none at all, and that of old.
+
+#include <string>
+#include <vector>
+
+#include "api/http/reason_header.h"
+#include "daemon/ports/http/handlers.h"
+#include "daemon/ports/http/read.h"
+
+namespace conclave::daemon {
+
+Task<api::Response> acl::disabled(ServerContext*, Requester, api::Request, std::string) {
+  return answered(
+      api::with_reason(Reason::acls_disabled, api::text_response(401, "ACL support disabled")));
+}
+
+Task<api::Response> acl::removed(ServerContext*, Requester, api::Request request, std::string) {
+  return answered(api::text_response(410, "Endpoint " + request.path +
+                                              " for the legacy ACL system was removed in Consul "
+                                              "1.11."));
+}
+
+}  // namespace conclave::daemon

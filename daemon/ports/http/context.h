@@ -1,0 +1,76 @@
+#pragma once
+
+/// The context of every HTTP handler of a server. daemon/server builds one for each front, and
+/// handlers hold a pointer to it. It holds no subsystem (daemon/operations/subsystem/subsystem.h).
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "api/http/message.h"
+#include "api/model/coordinate.h"
+#include "base/run/metrics.h"
+#include "daemon/cluster/members/operations.h"
+#include "daemon/cluster/security/keyring_operations.h"
+#include "daemon/core/command/command.h"
+#include "daemon/core/read/known_services.h"
+#include "daemon/core/request/context.h"
+#include "daemon/ports/http/pick_choice.h"
+
+namespace conclave::api {
+class ConnectionLocks;
+class RemoteLocks;
+}  // namespace conclave::api
+
+namespace conclave::daemon {
+
+namespace etcd {
+struct Keyspace;
+}
+namespace zookeeper {
+class WatchReports;
+}
+class Federation;
+class HistoryGuard;
+class LeaderForwarder;
+class SecurityOperations;
+class SnapshotService;
+
+/// Coordinates that were sent since the last command with some, by lower-case node.
+struct GatheredCoordinates {
+  std::map<std::string, api::NodeCoordinate> updates;
+  bool is_scheduled = false;
+};
+
+/// What is the same on all loops of a server, because a client's next connection may use another.
+struct ServerWide {
+  std::mutex mutex;
+  GatheredCoordinates coordinates;
+  PickMemories picks;
+  std::string zone;  ///< Of this server's own agent.
+};
+
+struct ServerContext : AccessContext {
+  ClusterOperations& cluster;
+  LeaderForwarder& forwarder;
+  SnapshotService& snapshots;
+  SecurityOperations& security;
+  HistoryGuard& history;
+  Federation& federation;
+  etcd::Keyspace& keyspace;
+  zookeeper::WatchReports& zookeeper_watches;
+  KeyringOperations* keyring = nullptr;  ///< None: nodes talk in the clear.
+  ZkAdvertise zookeeper_port = {};  ///< This server's, which the state lacks just after a start.
+  /// Answers a request as one of this server's own agent. The response is never parked.
+  std::function<Task<api::Response>(api::Request)> ask_self = nullptr;
+  std::shared_ptr<ServerWide> wide = std::make_shared<ServerWide>();
+  std::shared_ptr<KnownServices> known_services = std::make_shared<KnownServices>();
+  /// Made when it is first needed (lock_calls.h).
+  std::shared_ptr<api::ConnectionLocks> connection_locks = nullptr;
+  std::shared_ptr<api::RemoteLocks> remote_locks = nullptr;  ///< Those in other datacenters.
+  Histogram& txn_reads = metrics.histogram("consul.txn.read", "Duration of read-only transactions");
+};
+
+}  // namespace conclave::daemon

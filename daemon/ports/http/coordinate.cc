@@ -1,0 +1,188 @@
+#include <array>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "api/codec/reader.h"
+#include "api/codec/writer.h"
+#include "base/core/text.h"
+#include "base/run/log.h"
+#include "base/run/sleep.h"
+#include "daemon/cluster/federation/federation.h"
+#include "daemon/core/read/small_tables.h"
+#include "daemon/core/request/path.h"
+#include "daemon/ports/http/federation/routing.h"
+#include "daemon/ports/http/handlers.h"
+#include "daemon/ports/http/json_list.h"
+#include "daemon/ports/http/read.h"
+#include "daemon/ports/http/write.h"
+
+namespace conclave::daemon {
+
+namespace {
+
+Interest all_coordinates() { return wait_for_tables({TopicKind::coordinates}); }
+
+struct ListCoordinates {
+  static constexpr ReadStyle style{};
+  std::optional<std::string> segment;  ///< Only those of this one.
+  Interest interest() const { return all_coordinates(); }
+  Evaluation operator()(const ReadRows& rows, ListOutput& output) const {
+    CoordinateListing listing = list_coordinates(rows);
+    if (segment && !segment->empty()) listing.coordinates.clear();  // There is only "".
+    output.text() = api::to_json(listing.coordinates);
+    return {.index = listing.index};
+  }
+};
+
+struct GetCoordinate {
+  static constexpr ReadStyle style{};
+  std::string node;
+  Interest interest() const { return all_coordinates(); }
+  Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
+    auto allowed = rows.check(api::Resource::node, api::Level::read, node);
+    if (!allowed) return Evaluation::refused(std::move(allowed).error());
+    const CoordinateListing listing = read_coordinate(rows, node);
+    if (listing.coordinates.empty()) {
+      return {.index = listing.index, .found = false, .form = Form::missing};
+    }
+    output.text() = api::to_json(listing.coordinates);
+    return {.index = listing.index};
+  }
+};
+
+/// What many requesters sent, each of whom might.
+Task<void> write_later(ServerContext* context) {
+  co_await sleep_for(context->loop, context->settings->coordinate_update_period);
+  std::unique_lock lock(context->wide->mutex);
+  GatheredCoordinates gathered = std::exchange(context->wide->coordinates, {});
+  lock.unlock();
+  UpdateCoordinates command;
+  for (auto& [node, update] : gathered.updates) command.updates.push_back(std::move(update));
+  const std::size_t count = command.updates.size();
+  const auto outcome =
+      co_await commit(context, as_server, {.body = std::move(command), .request_id = {}});
+  if (!outcome.has_value()) {
+    log_warn("coordinate", "dropped {} coordinate updates: {}", count, outcome.error().message);
+  }
+}
+
+/// False if too many updates are waiting.
+bool gather(ServerContext* context, api::NodeCoordinate update) {
+  const std::string node = to_lower_ascii(update.node);
+  std::unique_lock lock(context->wide->mutex);
+  GatheredCoordinates& gathered = context->wide->coordinates;
+  if (gathered.updates.size() >= coordinate_updates_max && !gathered.updates.contains(node))
+    return false;
+  gathered.updates[node] = std::move(update);
+  const bool is_first = !std::exchange(gathered.is_scheduled, true);
+  lock.unlock();
+  if (is_first) context->loop.spawn("coordinate updates", write_later(context));
+  return true;
+}
+
+struct UpdateBody {
+  static constexpr std::array<std::string_view, 1> ignored = {"Token"};
+  std::string datacenter;
+  std::string node;
+  std::string segment;
+  api::Coordinate coord;
+
+  static constexpr auto fields() {
+    using api::field;
+    using B = UpdateBody;
+    return api::FieldTable{field(0, "Datacenter", &B::datacenter), field(0, "Node", &B::node),
+                           field(0, "Segment", &B::segment), field(0, "Coord", &B::coord)};
+  }
+};
+
+Result<api::NodeCoordinate> parse_update(const ServerContext& context,
+                                         const api::Request& request) {
+  CONCLAVE_TRY_ASSIGN(UpdateBody body,
+                      api::decode_body<UpdateBody>(request.body, api::request_rules));
+  CONCLAVE_TRY(api::check_datacenter(body.datacenter, context.settings->datacenter));
+  if (body.node.empty()) return fail(ErrorCode::failed, "Must provide node");
+  if (!body.segment.empty()) {
+    return fail(ErrorCode::failed, "Network segments are a Consul Enterprise feature");
+  }
+  if (body.coord.vec.size() != api::coordinate_dimensions) {
+    return fail(ErrorCode::failed, "incompatible coordinate");
+  }
+  if (!is_comparable(body.coord)) return fail(ErrorCode::failed, "invalid coordinate");
+  return api::NodeCoordinate{.node = std::move(body.node), .coord = std::move(body.coord)};
+}
+
+/// disable_coordinates.
+api::Response coordinates_disabled() {
+  return api::text_response(401, "Coordinate support disabled");
+}
+
+}  // namespace
+
+Task<api::Response> coordinate::update(ServerContext* context, Requester requester,
+                                       api::Request request, std::string) {
+  if (!context->settings->coordinates) co_return coordinates_disabled();
+  auto parsed = parse_update(*context, request);
+  if (!parsed.has_value())
+    co_return co_await refuse_or_pass_on(context, std::move(request), parsed.error());
+  const auto allowed =
+      co_await authorize_write(context, &requester, api::Resource::node, parsed->node);
+  if (!allowed.has_value()) co_return api::error_response(allowed.error());
+  if (!gather(context, std::move(*parsed)))
+    co_return co_await refused(ErrorCode::too_many, "too many coordinate updates at once");
+  co_return api::empty_response();
+}
+
+Task<api::Response> coordinate::nodes(ServerContext* context, Requester requester,
+                                      api::Request request, std::string) {
+  if (!context->settings->coordinates) return answered(coordinates_disabled());
+  std::optional<std::string> segment;
+  if (const auto given = request.parameter("segment")) segment = *given;
+  return serve_read(context, std::move(requester), std::move(request),
+                    ListCoordinates{std::move(segment)});
+}
+
+Task<api::Response> coordinate::node(ServerContext* context, Requester requester,
+                                     api::Request request, std::string node) {
+  if (!context->settings->coordinates) return answered(coordinates_disabled());
+  if (node.empty()) return refused(ErrorCode::bad_request, "Missing node name");
+  return serve_read(context, std::move(requester), std::move(request),
+                    GetCoordinate{std::move(node)});
+}
+
+/// All servers of a datacenter have the same coordinate, fitted to the links' round-trip times.
+Task<api::Response> coordinate::datacenters(ServerContext* context, Requester, api::Request,
+                                            std::string) {
+  if (!context->settings->coordinates) co_return coordinates_disabled();
+  const RaftConfigurationView view = co_await context->cluster.raft_configuration();
+  const auto known = context->federation.view();
+  const auto points = fit_coordinates(known->others.size() + 1, known->distances);
+  ListOutput output;
+  JsonList list(output);
+  for (std::size_t n = 0; n < points.size(); ++n) {
+    const std::string& datacenter =
+        n == 0 ? context->settings->datacenter : known->others[n - 1].name;
+    std::vector<api::NodeCoordinate> servers;
+    const auto add = [&](const std::string& name) {
+      servers.push_back({.node = name, .coord = points[n]});
+    };
+    for (const RaftServerView& server : view.servers) {
+      if (n == 0) add(server.name);
+    }
+    for (const api::Member& server : known->servers) {
+      const bool has_left = server.status == static_cast<std::uint64_t>(api::MemberStatus::left);
+      if (n > 0 && server.tags.at("dc") == datacenter && !has_left) add(server.name);
+    }
+    api::JsonObject(list.next())
+        .add("Datacenter", datacenter)
+        .add("AreaID", std::string_view("wan"))
+        .add("Coordinates", servers)
+        .end();
+  }
+  list.end();
+  co_return api::json_response(std::move(output.text()));
+}
+
+}  // namespace conclave::daemon

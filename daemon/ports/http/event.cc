@@ -1,0 +1,117 @@
+#include <fmt/format.h>
+
+#include <string>
+#include <utility>
+
+#include "api/codec/writer.h"
+#include "api/model/event.h"
+#include "base/core/text.h"
+#include "base/run/random.h"
+#include "daemon/core/read/small_tables.h"
+#include "daemon/core/tables/meta.h"
+#include "daemon/ports/http/handlers.h"
+#include "daemon/ports/http/read.h"
+#include "daemon/ports/http/write.h"
+
+namespace conclave::daemon {
+
+namespace {
+
+/// Consul's limit for one event with everything that belongs to it.
+constexpr std::size_t event_bytes_max = 512;
+
+struct EventList {
+  static constexpr ReadStyle style{};
+  std::string node;         ///< Whose events: those that are for this node.
+  std::string name;         ///< Only events of this name, "" = all.
+  std::uint64_t after = 0;  ///< Only events with a higher LTime.
+
+  Interest interest() const { return {.topics = {{TopicKind::events, ""}}, .key_prefixes = {}}; }
+
+  Evaluation operator()(const ReadRows& rows, ListOutput& output) const {
+    EventListing listing = list_events(rows, node, name);
+    std::erase_if(listing.events, [&](const api::UserEvent& one) { return one.ltime <= after; });
+    if (listing.events.empty()) listing = {};
+    output.text() = api::to_json(listing.events);
+    // The index says which event is the newest, not how new it is.
+    return {.index = listing.index, .index_is_identity = true};
+  }
+};
+
+/// `?revision`: every later event has a higher LTime. A node asks for it when it starts
+/// (agent/http/event_cutoff.h).
+struct EventRevision {
+  static constexpr ReadStyle style{};
+
+  Interest interest() const { return {.topics = {{TopicKind::events, ""}}, .key_prefixes = {}}; }
+
+  Evaluation operator()(const ReadRows& rows, ListOutput& output) const {
+    const std::uint64_t revision = read_meta(rows).revision;
+    api::JsonObject(output.text()).add("Revision", revision).end();
+    return {.index = revision};
+  }
+};
+
+Result<void> check_event(const api::UserEvent& event) {
+  if (!event.tag_filter.empty() && event.service_filter.empty()) {
+    return fail(ErrorCode::failed, "Cannot provide tag filter without service filter");
+  }
+  CONCLAVE_TRY(check_event_filter("node", event.node_filter));
+  CONCLAVE_TRY(check_event_filter("service", event.service_filter));
+  CONCLAVE_TRY(check_event_filter("tag", event.tag_filter));
+  const std::size_t size = event.id.size() + event.name.size() + event.payload.data.size() +
+                           event.node_filter.size() + event.service_filter.size() +
+                           event.tag_filter.size();
+  if (size > event_bytes_max) {
+    return fail(ErrorCode::failed,
+                fmt::format("user event exceeds configured limit of {} bytes before encoding",
+                            event_bytes_max));
+  }
+  return {};
+}
+
+}  // namespace
+
+Task<api::Response> event::fire(ServerContext* context, Requester requester, api::Request request,
+                                std::string name) {
+  if (name.empty()) co_return api::text_response(400, "Missing name");
+  const auto text = [&](std::string_view parameter) {
+    return std::string(request.parameter(parameter).value_or(""));
+  };
+  api::UserEvent event{.id = random_uuid(),
+                       .name = std::move(name),
+                       .payload = {std::move(request.body)},
+                       .node_filter = text("node"),
+                       .service_filter = text("service"),
+                       .tag_filter = text("tag")};
+  const auto good = check_event(event);
+  if (!good.has_value()) co_return api::error_response(good.error());
+  auto command = make_command(request, FireEvent{event});
+  if (!command.has_value()) co_return api::error_response(command.error());
+  auto outcome = co_await commit(context, &requester, std::move(*command));
+  if (!outcome.has_value()) {
+    const Error& error = outcome.error();
+    // Here Consul's clients get a 500 for a token that nobody has.
+    if (error.reason == Reason::token_not_found) co_return api::text_response(500, error.message);
+    co_return api::error_response(error);
+  }
+  // Under a request id it may be the event that an earlier attempt fired.
+  event.id = std::move(outcome->created);
+  co_return api::json_response(api::to_json(event));
+}
+
+Task<api::Response> event::list(ServerContext* context, Requester requester, api::Request request,
+                                std::string) {
+  if (request.has_parameter("revision")) {
+    return serve_read(context, std::move(requester), std::move(request), EventRevision{});
+  }
+  const auto after = parse_u64(request.parameter("after").value_or("0"));
+  if (!after) return refused(ErrorCode::bad_request, "?after must be a number: an event's LTime");
+  std::string name(request.parameter("name").value_or(""));
+  std::string node = requester.node;
+  request.query.push_back({.name = "asked-node", .value = node});  // Tells queries apart.
+  return serve_read(context, std::move(requester), std::move(request),
+                    EventList{std::move(node), std::move(name), *after});
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,97 @@
+#pragma once
+
+/// Lists as JSON arrays that are written element by element, so that they may be of any size.
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "api/codec/writer.h"
+#include "api/query/filter.h"
+#include "base/core/text.h"
+#include "daemon/core/read/distance.h"
+#include "daemon/core/request/list_output.h"
+#include "daemon/core/state/change_set.h"
+
+namespace conclave::daemon {
+
+/// An element that is still as it is stored (daemon/core/read/stored_row.h).
+template <class Element>
+concept Stored = requires(const Element& element, std::string& out) { element.write_json(out); };
+
+class JsonList {
+ public:
+  explicit JsonList(ListOutput& output) : output_(output) { output_.text().push_back('['); }
+
+  /// Where to append the next element.
+  std::string& next() {
+    output_.settle();
+    if (count_++ > 0) output_.text().push_back(',');
+    return output_.text();
+  }
+  template <class T>
+  void add(const T& element) {
+    if constexpr (Stored<T>) {
+      element.write_json(next());
+    } else {
+      api::write_json(next(), element);
+    }
+  }
+  std::size_t count() const { return count_; }
+  void end() { output_.text().push_back(']'); }
+
+ private:
+  ListOutput& output_;
+  std::size_t count_ = 0;
+};
+
+/// What changes the order of a list without waking those who wait for it.
+inline std::vector<Topic> topics_of_order(const Viewpoint& from) {
+  if (from.near.empty()) return {};
+  if (from.near == "_ip") {
+    return {{TopicKind::coordinates, ""}, {TopicKind::nodes, ""}, {TopicKind::checks, ""}};
+  }
+  return {{TopicKind::coordinates, ""}, {TopicKind::node, to_lower_ascii(from.near)}};
+}
+
+template <class T, class Element>
+bool is_accepted(const api::Filter<T>& expression, const Element& element) {
+  if constexpr (Stored<Element>) {
+    return expression.accepts_all() || expression.accepts(element.read());
+  } else {
+    return expression.accepts(element);
+  }
+}
+
+/// Writes what `list(take)` hands to its take(), a T&& or what is stored of it, and the expression
+/// accepts. With a viewpoint it is collected and sorted first: by the nodes that `node_of(T)`
+/// names.
+template <class T, class List, class NodeOf>
+void write_list(ListOutput& output, const ReadRows& rows, const api::Filter<T>& expression,
+                const Viewpoint& from, List list, NodeOf node_of) {
+  JsonList json(output);
+  const std::string near = from.node(rows);
+  if (near.empty()) {
+    list([&](auto&& element) {
+      if (is_accepted(expression, element)) json.add(element);
+    });
+  } else {
+    std::vector<T> kept;
+    list([&](auto&& element) {
+      if (!is_accepted(expression, element)) return;
+      if constexpr (Stored<std::remove_cvref_t<decltype(element)>>) {
+        kept.push_back(element.read());
+      } else {
+        kept.push_back(std::forward<decltype(element)>(element));
+      }
+    });
+    sort_by_distance(rows, near, kept, node_of);
+    for (const T& element : kept) json.add(element);
+  }
+  json.end();
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,57 @@
+#include <string>
+#include <utility>
+
+#include "api/audit/entry.h"
+#include "api/codec/writer.h"
+#include "api/model/operator.h"
+#include "api/rest/respond.h"
+#include "daemon/ports/http/handlers.h"
+#include "daemon/ports/http/read.h"
+
+namespace conclave::daemon {
+
+Task<api::Response> servers::configuration(ServerContext* context, Requester, api::Request,
+                                           std::string) {
+  const RaftConfigurationView view = co_await context->cluster.raft_configuration();
+  api::RaftConfiguration shown;
+  for (const RaftServerView& server : view.servers) {
+    shown.servers.push_back({.id = server.id,
+                             .node = server.name,
+                             .address = server.address,
+                             .leader = server.leader,
+                             .voter = server.voter,
+                             .last_index = server.last_index});
+  }
+  co_return api::json_response(api::to_json(shown));
+}
+
+Task<api::Response> servers::remove_peer(ServerContext* context, Requester, api::Request request,
+                                         std::string) {
+  const std::string id(request.parameter("id").value_or(""));
+  const std::string address(request.parameter("address").value_or(""));
+  if (id.empty() && address.empty()) {
+    co_return api::text_response(400,
+                                 "Must specify either ?id with the server's ID or ?address with "
+                                 "IP:port of peer to remove");
+  }
+  if (!id.empty() && !address.empty()) {
+    co_return api::text_response(400, "Must specify only one of ?id or ?address");
+  }
+  if (request.audit != nullptr) {
+    request.audit->changes.push_back({"server.remove", id.empty() ? address : id});
+  }
+  const auto removed = co_await context->cluster.remove_peer(id, address, request.cancellation);
+  if (!removed) co_return api::text_response(500, removed.error().message);
+  co_return api::empty_response();
+}
+
+Task<api::Response> servers::transfer_leader(ServerContext* context, Requester,
+                                             api::Request request, std::string) {
+  const std::string id(request.parameter("id").value_or(""));
+  if (request.audit != nullptr) request.audit->changes.push_back({"server.lead", id});
+  const auto transferred = co_await context->cluster.transfer_leadership(id);
+  if (!transferred) co_return api::text_response(500, transferred.error().message);
+  co_return api::json_response(R"({"Success":true})");
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,37 @@
+#pragma once
+
+/// Binds the handlers of a server to their routes, whose rows are in api/rest/routes.h.
+
+#include <functional>
+#include <span>
+
+#include "api/http/message.h"
+#include "api/rest/router.h"
+#include "api/rest/routes.h"
+#include "daemon/core/request/requester.h"
+#include "daemon/ports/http/handlers.h"
+
+namespace conclave::daemon {
+
+struct Endpoint {
+  api::RouteKey route;
+  Handler* handler;
+};
+
+/// Binds a handler, which may hold its subsystem. `context` must outlive the router.
+void add_endpoint(api::Router& router, ServerContext& context, api::RouteKey route,
+                  std::function<Handler> handler);
+void add_endpoints(api::Router& router, ServerContext& context,
+                   std::span<const Endpoint> endpoints);
+
+/// Adds all that servers answer to clients, except for the routes of subsystems. Each loop has its
+/// own routers and context.
+void add_server_routes(api::Router& router, ServerContext& context);
+
+/// What servers answer only to other nodes, about other datacenters.
+void add_federation_routes(api::Router& router, ServerContext& context);
+
+/// Adds the table in mesh.cc. add_server_routes() calls it.
+void add_mesh_routes(api::Router& router, ServerContext& context);
+
+}  // namespace conclave::daemon

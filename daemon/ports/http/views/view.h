@@ -1,0 +1,37 @@
+#pragma once
+
+/// What /v1/etcd, /v1/zookeeper and the search share: pages, and reads that never block.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "api/codec/writer.h"
+#include "api/rest/respond.h"
+#include "daemon/core/request/cluster_state.h"
+#include "daemon/ports/http/context.h"
+#include "daemon/ports/http/read.h"
+
+namespace conclave::daemon {
+
+/// `?limit`: 1 to 1,000, and 100 if it is absent.
+Result<std::size_t> page_limit(const api::Request& request);
+/// 1 to 16 digits.
+std::optional<std::uint64_t> parse_hexadecimal(std::string_view text);
+Task<Result<ReadBarrier>> await_view_barrier(ServerContext* context, const Requester* requester,
+                                             const api::Request* request);
+
+/// An empty optional is a 404.
+template <class Report>
+api::Response view_response(const ServerContext& context, const ReadBarrier& barrier,
+                            const Result<Report>& report) {
+  if (!report) return api::error_response(report.error());
+  Evaluation found{.index = current_revision(context)};
+  if constexpr (requires { report->has_value(); }) {
+    if (!report->has_value()) found.form = Form::missing;
+  }
+  return make_response(found, found.form == Form::json ? api::to_json(*report) : "", barrier, {});
+}
+
+}  // namespace conclave::daemon

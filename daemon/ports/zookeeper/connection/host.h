@@ -1,0 +1,165 @@
+#pragma once
+
+/// What ZooKeeper's connections need from the server around them. ServerHost implements it, and
+/// so does the simulator. Callbacks run on the same thread, also from inside the call, or never.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/zookeeper/acl.h"
+#include "api/zookeeper/request.h"
+#include "base/core/duration.h"
+#include "base/core/result.h"
+#include "daemon/core/command/command.h"
+#include "daemon/core/request/requester.h"
+#include "daemon/core/store/rows.h"
+#include "daemon/core/tables/zookeeper/nodes.h"
+
+namespace conclave {
+class ClientConnection;  ///< base/run/sharing/client_connection.h
+}
+
+namespace conclave::daemon::zookeeper {
+
+/// The client of a connection.
+struct Client : Requester {
+  /// With the identities that need no request: `ip`, and `x509` if there is a certificate.
+  static Client at(const std::string& address, const std::string& certificate = {}) {
+    Client client{{.address = address, .certificate = certificate}, {{{"ip", address}}}};
+    if (!certificate.empty()) client.credentials.ids.push_back({"x509", certificate});
+    return client;
+  }
+
+  Credentials credentials = {};
+  /// digest_id() of each password with SHA-1, as identities store it whatever ACLs use.
+  std::vector<std::string> digests = {};
+  // For the host.
+  std::shared_ptr<ClientConnection> connection = nullptr;
+  std::shared_ptr<const void> listing = nullptr;
+};
+
+/// A SASL login whose Kerberos ticket was accepted (RFC 4752). It does no I/O.
+class KerberosLogin {
+ public:
+  virtual ~KerberosLogin() = default;
+  /// Takes the client's next message, the ticket first. nullopt: the login has succeeded.
+  virtual Result<std::optional<std::string>> answer(std::string_view message) = 0;
+  /// The client's id in the scheme `sasl`.
+  virtual std::string id() const = 0;
+};
+
+/// What Conclave's own access control allows a client.
+class Permissions {
+ public:
+  enum class Need : std::uint8_t { read, read_subtree, write };
+
+  virtual ~Permissions() = default;
+  virtual bool allow(Need need, std::string_view path) const = 0;
+  virtual bool allow_any_node() const = 0;
+  virtual bool allow_monitoring() const = 0;
+  virtual bool is_superuser() const = 0;
+  /// The AccessorID of the first token that the client has; "" = it has none.
+  virtual std::string_view accessor_id() const = 0;
+};
+
+/// A request's entry in the audit log. One that is destroyed unfinished has an unknown result.
+class Audit {
+ public:
+  virtual ~Audit() = default;
+  /// `zxid`: 0 = nothing has changed. The reply waits for `logged`.
+  virtual void finish(Code code, std::uint64_t zxid, std::function<void()> logged) = 0;
+};
+
+struct Admission {
+  bool is_admitted = true;                 ///< False: ask again later.
+  std::unique_ptr<Audit> audit = nullptr;  ///< nullptr = no audit log.
+};
+
+/// Why the server has closed a connection, where an operator should know.
+enum class Drop : std::uint8_t { unconfirmed, output, ahead, limit, permission };
+
+/// What the server's memory budget demands of a client.
+struct MemoryDemands {
+  bool must_read_first = false;  ///< None of its replies is begun.
+  bool must_send_less = false;   ///< Its requests are read one by one.
+  bool has_too_many_watches = false;
+};
+
+/// A read that takes too long for the loop.
+struct LargeRead {
+  /// Called on the loop, at the state that `evaluate` will see. False: nothing more is called.
+  /// It is called again if an evaluation is cut short and starts over.
+  std::function<bool()> begin;
+  /// Any thread.
+  std::function<void(const ReadRows&)> evaluate;
+  /// Called on the loop. False: the evaluation was cut short, or the read was never begun.
+  std::function<void(bool is_complete)> done;
+};
+
+/// The least that Host::list_bytes_max() returns.
+inline constexpr std::size_t list_bytes_min = 64 << 20;
+
+class Host {
+ public:
+  template <class T>
+  using Done = std::function<void(Result<T>)>;
+
+  virtual ~Host() = default;
+
+  /// The boot clock.
+  virtual Nanos now() const = 0;
+  virtual std::string random_bytes(std::size_t size) = 0;
+  /// Asks for a call of Connections::run(), from outside this call.
+  virtual void run_soon() = 0;
+
+  /// This server's state. It shows exactly the changes that were published.
+  virtual void read(FunctionRef<void(const ReadRows&)> look) = 0;
+  /// Reason::no_space means that the command was refused for its size, and not applied.
+  virtual void propose(Requester requester, ZkChange change, Done<Outcome> done) = 0;
+  /// Waits until this server has applied all that was committed before the call, and knows the
+  /// client's token.
+  virtual void catch_up(Requester requester, Done<void> done) = 0;
+  /// True: a leader with a valid lease has restarted the session's timer after the call.
+  virtual void renew(std::uint64_t session, Done<bool> done) = 0;
+  virtual bool is_cut_off() const = 0;
+
+  /// nullptr: access control is off. Valid until Connections::forget_permissions().
+  virtual std::unique_ptr<const Permissions> permissions_of(const Client& client) = 0;
+  /// nullopt: no such user has a password.
+  virtual std::optional<std::string> sasl_secret_of(std::string_view user) = 0;
+  virtual void accept_ticket(std::string_view, Done<std::shared_ptr<KerberosLogin>> done) {
+    done(refuse("Kerberos is off"));
+  }
+  /// The client has a new connection, identity or token.
+  virtual void note_credentials(Client&) {}
+  /// Counts the request, sets the client's flow, and applies overload shedding and rate limits.
+  virtual Admission admit(Client& client, const Request& request) = 0;
+
+  virtual void note_write(Nanos latency) = 0;
+  virtual void note_drop(const Client& client, Drop why, std::string_view sentence) = 0;
+
+  // How clients share the server. With the defaults, no client waits for another.
+  /// Counts a request that is never refused, and sets the client's flow.
+  virtual void count_request(Client&) {}
+  /// Whether the client may do one step of work now (base/run/sharing/scheduler.h).
+  virtual bool try_turn(const Client&) { return true; }
+  virtual void await_turn(const Client&, std::function<void()> work) { work(); }
+  virtual MemoryDemands memory_of(const Client&) const { return {}; }
+  /// Whether a ping is answered before earlier requests that have waited long.
+  virtual bool lets_pings_overtake() const { return false; }
+  /// The longest reply to getChildren and getEphemerals.
+  virtual std::size_t list_bytes_max() const { return list_bytes_min; }
+  virtual void read_large(const Client&, LargeRead large) {
+    if (!large.begin()) return;
+    read(large.evaluate);
+    large.done(true);
+  }
+};
+
+}  // namespace conclave::daemon::zookeeper

@@ -1,0 +1,55 @@
+#pragma once
+
+/// Large lists of children that some connection is still sending. A herd of clients that list the
+/// same unchanged node gets one encoding.
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "api/zookeeper/request.h"
+#include "daemon/ports/zookeeper/connection/output.h"
+
+namespace conclave::daemon::zookeeper {
+
+class Listings {
+ public:
+  using NodeState = api::zookeeper::NodeState;
+  using Request = api::zookeeper::Request;
+
+  /// Whether find() may succeed.
+  bool knows(const Request& request) const {
+    return !by_request_.empty() && by_request_.contains(key_of(request));
+  }
+  /// The reply's body, if it was made when the node had that state. Otherwise nullptr.
+  SharedBytes find(const Request& request, const NodeState& node) const {
+    const auto at = by_request_.find(key_of(request));
+    return at != by_request_.end() && at->second.node == node ? at->second.body.lock() : nullptr;
+  }
+  void add(const Request& request, const NodeState& node, SharedBytes body) {
+    by_request_[key_of(request)] = {node, body};
+    newest_ = std::move(body);
+  }
+  /// Forgets those that no connection holds.
+  void sweep() {
+    newest_ = nullptr;
+    std::erase_if(by_request_, [](const auto& entry) { return entry.second.body.expired(); });
+  }
+
+ private:
+  using Key = std::pair<api::zookeeper::OpCode, std::string>;
+  struct Listing {
+    NodeState node;
+    std::weak_ptr<const std::string> body;
+  };
+
+  static Key key_of(const Request& request) { return {request.opcode, std::string(request.path)}; }
+
+  std::map<Key, Listing> by_request_;
+  SharedBytes newest_;  ///< Kept until the next sweep, because a quick client holds it briefly.
+};
+
+}  // namespace conclave::daemon::zookeeper

@@ -1,0 +1,188 @@
+#include "daemon/ports/zookeeper/server/client_socket.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+#include <utility>
+
+#include "api/zookeeper/subject.h"
+#include "base/run/sharing/client_account.h"
+#include "daemon/ports/zookeeper/server/port_group.h"
+
+namespace conclave::daemon::zookeeper {
+namespace {
+
+/// After so many bytes, the other connections may send.
+constexpr std::size_t burst_bytes_max = 256 << 10;
+/// A shorter response to a four-letter word is sent in one piece, because kazoo reads only once.
+constexpr std::size_t word_burst_bytes = 32 << 10;
+/// The kernel would otherwise take megabytes for each client that does not read. No budget counts
+/// them, and when the host's TCP memory runs out, all its connections suffer.
+constexpr int kernel_unsent_bytes_max = 128 << 10;
+
+}  // namespace
+
+ClientSocket::ClientSocket(Port& port, int descriptor, const std::string& address,
+                           std::uint16_t client_port, const ListenerTls* tls)
+    : port_(port),
+      transport_(*port.readiness_, descriptor, tls, tls == port.group().setting().optional_tls),
+      place_(address,
+             static_cast<std::uint32_t>(port.connections_.options().connections_per_client_max),
+             api::ClientPool::zookeeper),
+      client_port_(client_port),
+      accepted_at_(port.host_.now()) {}
+
+/// Returns a callback that runs `step` when the transport is ready, or closes after an error.
+auto ClientSocket::resuming(void (ClientSocket::*step)()) {
+  return [weak = weak_from_this(), step](boost::system::error_code error) {
+    const auto self = weak.lock();
+    if (self && !self->is_closed_) (*self.*(error ? &ClientSocket::close : step))();
+  };
+}
+
+void ClientSocket::start() {
+  ::setsockopt(transport_.descriptor(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kernel_unsent_bytes_max,
+               sizeof kernel_unsent_bytes_max);
+  counted_ = std::make_shared<ClientConnection>(port_.loop_.executor(), address(),
+                                                [weak = weak_from_this()] {
+                                                  if (const auto self = weak.lock()) self->close();
+                                                });
+  if (transport_.is_encrypted()) return transport_.wait_to_read(resuming(&ClientSocket::handshake));
+  await_input();
+}
+
+void ClientSocket::handshake() {
+  switch (transport_.handshake(address())) {
+    case TlsSocket::Status::done:
+      return read();
+    case TlsSocket::Status::wants_to_read:
+      return transport_.wait_to_read(resuming(&ClientSocket::handshake));
+    case TlsSocket::Status::wants_to_write:
+      return transport_.wait_to_write(resuming(&ClientSocket::handshake));
+    case TlsSocket::Status::failed:
+      port_.warn(address(), "its TLS handshake failed; the debug log has the reason");
+      return close();
+  }
+}
+
+void ClientSocket::await_input() {
+  if (!std::exchange(awaits_input_, true)) transport_.wait_to_read(resuming(&ClientSocket::read));
+}
+
+void ClientSocket::read() {
+  awaits_input_ = false;
+  const auto size = transport_.read(port_.receive_buffer_);
+  const std::string_view bytes(port_.receive_buffer_.data(), size.value_or(0));
+  counted_->note_received(bytes.size());
+  if (connection_ == nullptr) return size ? read_first_bytes(bytes) : close();
+  if (!size) return connection_->end_input();
+  if (!bytes.empty()) connection_->receive(bytes);
+  if (connection_->wants_input()) await_input();
+}
+
+void ClientSocket::read_first_bytes(std::string_view bytes) {
+  first_bytes_.append(bytes);
+  if (first_bytes_.size() < word_bytes) return await_input();
+  Client client = Client::at(address(), x509_id(transport_.client_certificate()));
+  client.connection = counted_;
+  client.flow = counted_->flow();
+  if (std::string word = first_bytes_.substr(0, word_bytes); is_word(word)) {
+    first_bytes_ = std::string();
+    port_.host_.count_request(client);
+    client.flow.is_vital = is_health_check(word);
+    response_ = std::make_shared<WordResponse>(WordResponse{std::move(client), std::move(word)});
+    return respond_to_word();
+  }
+  connection_ = port_.connections_.accept(std::move(client), [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->make_progress();
+  });
+  connection_->receive(std::exchange(first_bytes_, {}));
+  await_input();
+}
+
+/// Sends the next part of the response, in a turn of the client.
+void ClientSocket::respond_to_word() {
+  const auto respond = [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self || self->is_closed_) return;
+    continue_response(self->port_, self->response_, [weak](std::string part) {
+      const auto socket = weak.lock();
+      if (!socket || socket->is_closed_) return;
+      socket->sending_.erase(0, std::exchange(socket->sent_, 0)).append(part);
+      const bool is_due =
+          socket->response_->is_complete || socket->sending_.size() >= word_burst_bytes;
+      is_due ? socket->write() : socket->respond_to_word();
+    });
+  };
+  if (!response_->has_begun && port_.host_.try_turn(response_->client)) return respond();
+  port_.host_.await_turn(response_->client, respond);
+}
+
+void ClientSocket::make_progress() {
+  if (connection_->is_closed()) return close();
+  if (!awaits_room_ && !connection_->waits_to_send()) write();
+  if (is_closed_) return;
+  count_holdings(connection_->holdings());
+  if (connection_->wants_input()) await_input();
+}
+
+void ClientSocket::count_holdings(const Holdings& held) {
+  const auto count = [](std::size_t number) { return static_cast<std::int64_t>(number); };
+  counted_->hold(MemoryUse::output,
+                 count(held.output_bytes + sending_.size()) - counted_->unsent_bytes());
+  counted_->hold(MemoryUse::input, count(held.other_bytes) - counted_->input_bytes());
+  if (watches_ == 0 && held.watches == 0) return;
+  if (watching_ != nullptr) watching_->watches.add(-watches_);
+  watching_ = counted_->flow().account;
+  watches_ = count(held.watches);
+  watching_->watches.add(watches_);
+}
+
+/// Replaces what has been sent. False: there is nothing to send now.
+bool ClientSocket::take_output() {
+  if (connection_ == nullptr) {
+    response_->is_complete ? close() : respond_to_word();
+    return false;
+  }
+  sent_ = 0;
+  connection_->take_output(sending_);
+  return !sending_.empty();
+}
+
+/// Many sockets may get room at once, so a connection waits for its place in the next run.
+void ClientSocket::resume_writing() {
+  awaits_room_ = false;
+  if (connection_ == nullptr) return write();
+  connection_->send_later();
+}
+
+void ClientSocket::write() {
+  for (std::size_t burst = 0; sent_ < sending_.size() || take_output();) {
+    if (burst >= burst_bytes_max) return connection_->send_later();
+    if (burst == 0) port_.host_.charge(counted_->flow());
+    const auto written = transport_.write(std::string_view(sending_).substr(sent_), {});
+    if (!written) return close();
+    if (*written == 0) {
+      awaits_room_ = true;
+      return transport_.wait_to_write(resuming(&ClientSocket::resume_writing));
+    }
+    counted_->note_sent(*written);
+    sent_ += *written;
+    if (connection_ != nullptr) burst += *written;
+  }
+}
+
+void ClientSocket::close() {
+  if (std::exchange(is_closed_, true)) return;
+  if (connection_ != nullptr) connection_->close();
+  if (sent_ == sending_.size()) transport_.end_output();
+  transport_.close();
+  count_holdings({});
+  counted_->detach();
+  place_.leave();
+  const auto self = shared_from_this();
+  port_.sockets_.erase(this);
+}
+
+}  // namespace conclave::daemon::zookeeper

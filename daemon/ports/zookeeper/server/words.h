@@ -1,0 +1,35 @@
+#pragma once
+
+/// ZooKeeper's four-letter words, in its formats.
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "daemon/ports/zookeeper/server/word_lists.h"
+
+namespace conclave::daemon::zookeeper {
+
+inline constexpr std::size_t word_bytes = 4;
+
+/// A response may list all connections, so it is made in parts.
+struct WordResponse {
+  Client client;
+  std::string word;
+  bool has_begun = false;
+  bool is_complete = false;
+  WordProgress progress = {};
+};
+
+/// False if the bytes are the length of a frame.
+bool is_word(std::string_view bytes);
+/// Whether the word is a health check, which waits for no turn.
+bool is_health_check(std::string_view word);
+/// Calls `send` on the port's loop with the next part, which may be empty, unless the response is
+/// destroyed before.
+void continue_response(Port& port, const std::shared_ptr<WordResponse>& response,
+                       const std::function<void(std::string)>& send);
+
+}  // namespace conclave::daemon::zookeeper

@@ -1,0 +1,52 @@
+#pragma once
+
+/// Reads of the ZooKeeper tree for requesters that did not come through its port. They read this
+/// server's state, so the caller first awaits a read barrier. nullopt = it does not exist.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/acl/grant.h"
+#include "api/zookeeper/reports.h"
+#include "daemon/core/command/command.h"
+#include "daemon/core/request/context.h"
+#include "daemon/core/request/name_search.h"
+#include "daemon/core/request/requester.h"
+#include "daemon/core/tables/zookeeper/nodes.h"
+
+namespace conclave::daemon::zookeeper {
+
+std::string session_text(std::uint64_t id);
+
+/// Needs `operator:read`. `servers`: the ids and names of all servers.
+Result<TreeReport> report_tree(AccessContext& context, const Requester& requester,
+                               std::vector<PortReport> servers, const ZkAdvertise& own);
+/// The same without a permission check, for the rules that find problems.
+TreeReport status_of_tree(const AccessContext& context, std::vector<PortReport> servers,
+                          const ZkAdvertise& own);
+
+/// Shows what the port would show a client with that token and no identity.
+Result<std::optional<ZnodeReport>> browse_node(AccessContext& context, const Requester& requester,
+                                               const std::string& path, std::string_view after,
+                                               std::size_t limit);
+/// Examines the paths that the token may read, each before its children. It does not look below a
+/// node whose ZooKeeper ACL hides its children. `grant` is nullptr without access control.
+FoundNames search_nodes(const ReadRows& rows, const api::Grant* grant, NameSearch search);
+/// Needs `operator:read`.
+Result<SessionsReport> browse_sessions(AccessContext& context, const Requester& requester,
+                                       std::uint64_t after, std::size_t limit);
+/// For reports that may have any path: `operator:read`, and `znode:read` on the whole tree.
+Result<void> check_reading_paths(AccessContext& context, const Requester& requester);
+/// Needs check_reading_paths().
+Result<std::optional<SessionReport>> browse_session(AccessContext& context,
+                                                    const Requester& requester, std::uint64_t id,
+                                                    std::size_t limit);
+/// Needs `acl:read`.
+Result<std::vector<IdentityReport>> list_identities(AccessContext& context,
+                                                    const Requester& requester);
+
+}  // namespace conclave::daemon::zookeeper

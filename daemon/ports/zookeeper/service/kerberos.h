@@ -1,0 +1,45 @@
+#pragma once
+
+/// SASL's mechanism GSSAPI (RFC 4752), by the system's Kerberos library. It offers no security
+/// layer, as in ZooKeeper. Checking a ticket needs files, but no KDC and no DNS.
+
+#include <cstddef>
+#include <deque>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "api/zookeeper/options.h"
+#include "base/jobs/runner.h"
+#include "daemon/ports/zookeeper/connection/host.h"
+
+namespace conclave::daemon::zookeeper {
+
+struct KerberosSetting {
+  KerberosOptions options = {};
+  std::string replay_cache = {};  ///< A file, which is created if necessary.
+};
+
+/// Checks tickets in the order of their arrival, a few at a time, on other threads. Loop thread
+/// only.
+class TicketChecks {
+ public:
+  using Done = Host::Done<std::shared_ptr<KerberosLogin>>;
+
+  TicketChecks(Loop& loop, KerberosSetting setting) : loop_(loop), setting_(std::move(setting)) {}
+
+  void check(std::string ticket, Done done);
+
+ private:
+  Task<void> work();
+
+  Loop& loop_;
+  const KerberosSetting setting_;
+  std::deque<std::pair<std::string, Done>> waiting_;
+  std::size_t workers_ = 0;
+};
+
+/// Adds a job that fails while the keytab is unusable, if there is one.
+void add_keytab_job(JobRunner& jobs, const KerberosSetting& setting);
+
+}  // namespace conclave::daemon::zookeeper

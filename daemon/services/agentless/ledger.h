@@ -1,0 +1,159 @@
+#pragma once
+
+/// The leader's table of the checks that the cluster runs. It compares each check's latest result
+/// with the catalog, times TTLs and deregistrations, and decides what to write. No clock and no
+/// I/O. No call takes time in proportion to the number of checks. A key is the check's row key.
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agent/rules/status.h"
+#include "base/core/duration.h"
+#include "base/core/failure_guard.h"
+#include "base/core/rng.h"
+#include "daemon/core/command/catalog_commands.h"
+#include "daemon/core/expiry/session_timers.h"
+
+namespace conclave::daemon::agentless {
+
+/// What the ledger needs of a check's row and definition.
+struct TrackedCheck {
+  std::string node = {};
+  std::string id = {};
+  std::string service = {};   ///< The name; "" for a check of the node.
+  std::uint64_t version = 0;  ///< definition_version()
+  Nanos ttl{};                ///< Zero for a check that is probed.
+  Nanos interval{};
+  Nanos timeout{};           ///< Zero = the default.
+  Nanos deregister_after{};  ///< Zero = never.
+  std::int64_t output_max_size = 0;
+  agent::CheckResult stored = {};  ///< What the catalog shows.
+};
+
+class CheckLedger {
+ public:
+  /// A batch ends after this many bytes of output and names.
+  static constexpr std::size_t batch_bytes_max = 256 << 10;
+  /// The guard keeps the status of a silent check no longer than this.
+  static constexpr Nanos status_hold_max = std::chrono::minutes(2);
+
+  explicit CheckLedger(Rng rng) : rng_(rng) {}
+
+  /// check_update_interval; zero = a changed output is written at once.
+  void set_update_interval(Nanos interval) { update_interval_ = interval; }
+
+  /// Adds a check with a full TTL, or follows a change of its row. Returns true if its version is
+  /// new: earlier results and timers then no longer count.
+  bool track(const std::string& key, TrackedCheck check, Nanos now);
+  void forget(const std::string& key);
+  /// nullptr if the check is not tracked. Valid until the next call that is not const.
+  const TrackedCheck* find(const std::string& key) const;
+
+  /// Takes the result of a probe, or a heartbeat, which also renews the TTL. Silence must pass the
+  /// guard, like an expired TTL. A critical result of another server is confirmed silence.
+  void observe(const std::string& key, agent::CheckResult result, Nanos now);
+  /// The TTL check was registered again, with the status that the catalog now shows.
+  void restart_ttl(const std::string& key, Nanos now);
+
+  /// Runs the timers, and returns the next batch to write. Call finish() before the next call.
+  std::vector<CheckReport> take_due(Nanos now);
+  /// The batch's proposal has ended. What the catalog still does not show is due again.
+  void finish(Nanos now);
+  /// Whether take_due() may have something to write, even if no timer has expired.
+  bool has_work() const { return !queue_.empty(); }
+  /// False while the check's status or deregistration waits to be written.
+  bool is_settled(const std::string& key) const;
+
+  std::size_t size() const { return entries_.size(); }
+  /// The number of overdue checks whose instance the guard keeps.
+  std::size_t held() const { return held_; }
+  /// The number of silent checks that keep their status because of a mass failure.
+  std::size_t held_statuses(Nanos now) const;
+
+ private:
+  /// The guards of probes, or those of heartbeats, each with the checks that it watches.
+  struct Guards {
+    FailureGuard::Tally healthy;
+    FailureGuard statuses{{.hold_max = status_hold_max}};
+    /// Confirmed silence is held only if all are silent: then no server may have a route.
+    FailureGuard blackout{{.hold_max = status_hold_max}};
+    Nanos reached_at{};  ///< The time of the latest healthy result.
+    /// The limit keeps a deployment that leaves its old instances from ending all deregistration.
+    FailureGuard::Tally deregistering;
+    FailureGuard many{
+        {.watched_min = FailureGuard::failing_min, .hold_max = std::chrono::hours(1)}};
+    /// No instance is deregistered while every check fails.
+    FailureGuard::Tally checks;
+    FailureGuard all{{.hold_max = Nanos::max()}};
+
+    void look(Nanos now);
+  };
+  /// One check's part in Guards::healthy.
+  using Share = FailureGuard::Tally;
+
+  struct Entry {
+    TrackedCheck check;
+    std::optional<agent::CheckResult> latest = {};
+    std::optional<agent::CheckResult> silence = {};  ///< A result that the guard holds back.
+    std::optional<Nanos> silent_since = {};
+    bool is_confirmed = false;  ///< Other servers have met the silence too.
+    bool is_late = false;       ///< Half of its TTL has passed.
+    Share counted = {};
+    Nanos deregister_at{};  ///< Valid while the check fails.
+    bool is_failing = false;
+    bool is_held = false;
+    bool is_overdue = false;  ///< Its instance is to be deregistered.
+    bool is_output_deferred = false;
+    bool is_output_due = false;
+    bool is_explained = false;  ///< A result has passed agent::explains_failure().
+    bool is_queued = false;
+    bool is_sent = false;
+
+    bool can_deregister() const {
+      return check.deregister_after > Nanos::zero() && !check.service.empty();
+    }
+    bool is_healthy() const {
+      return (latest ? *latest : check.stored).status != agent::CheckStatus::critical;
+    }
+    bool has_new_status() const { return latest && latest->status != check.stored.status; }
+    bool needs_write() const { return is_overdue || has_new_status() || is_output_due; }
+  };
+
+  Guards& guards_of(const Entry& entry);
+  void count_failure(const Entry& entry, std::int64_t change);
+  void set_share(Entry& entry, Share share);
+  void note_contact(const std::string& key, Entry& entry, Nanos now);
+  void accept(const std::string& key, Entry& entry, agent::CheckResult result, Nanos now);
+  void doubt(const std::string& key, Entry& entry, agent::CheckResult silence, Nanos now);
+  bool keeps_status(const Entry& entry, Nanos now);
+  void judge_silence(const std::string& key, Entry& entry, Nanos now);
+  void set_held(Entry& entry, bool is_held);
+  void set_failing(const std::string& key, Entry& entry, bool is_failing, Nanos now);
+  void review(const std::string& key, Entry& entry, Nanos now);
+  void expire_ttl(const std::string& key, Nanos now);
+  void judge_overdue(const std::string& key, Nanos now);
+  void run_timers(Nanos now);
+
+  Rng rng_;
+  Nanos update_interval_ = std::chrono::minutes(5);
+  std::map<std::string, Entry> entries_;
+  SessionTimers ttls_{1};
+  SessionTimers half_ttls_{1};
+  SessionTimers silences_{1};
+  SessionTimers outputs_{1};
+  SessionTimers deregistrations_{1};
+  // A firewall can stop all probes and no heartbeat, and a load balancer the reverse.
+  Guards probe_guards_;
+  Guards heartbeat_guards_;
+  std::deque<std::string> queue_;  ///< May have keys that need no write any more.
+  std::vector<std::string> sent_;
+  std::size_t held_ = 0;
+};
+
+}  // namespace conclave::daemon::agentless

@@ -1,0 +1,245 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "agent/rules/definitions.h"
+#include "agent/rules/maintenance.h"
+#include "agent/rules/validate.h"
+#include "base/core/printable.h"
+#include "base/core/text.h"
+#include "base/net/names.h"
+#include "base/run/clock.h"
+#include "base/run/log.h"
+#include "daemon/core/request/authorization/permissions.h"
+#include "daemon/core/request/path.h"
+#include "daemon/core/request/write.h"
+#include "daemon/core/state/agentless.h"
+#include "daemon/core/tables/check_definitions.h"
+#include "daemon/core/tables/checks.h"
+#include "daemon/core/tables/meta.h"
+#include "daemon/services/agentless/definitions.h"
+#include "daemon/services/agentless/operations.h"
+
+namespace conclave::daemon::agentless {
+namespace {
+
+constexpr Nanos replica_lookup_timeout = std::chrono::seconds(2);
+/// After losing this many races for its ID, a registration replaces the winner if it may.
+constexpr int registration_races_max = 3;
+
+/// The request ID lets the server repeat the command if the leader is lost.
+Task<Result<void>> commit_once(Access access, CommandBody body, CommitOptions options = {}) {
+  Command command{.body = std::move(body), .request_id = server_request_id()};
+  CONCLAVE_CO_TRY(co_await commit(access.context, access.requester, std::move(command), options));
+  co_return Result<void>();
+}
+
+/// The state machine refuses a taken ID too, but its refusals are answered with 500.
+Task<Result<void>> commit_registration(Access access, Register command) {
+  std::string objection = check_ids_objection(whole_state(*access.context).rows(), command);
+  CommandBody body = std::move(command);
+  CONCLAVE_CO_TRY(co_await confine_probes(access, &body));
+  Result<void> done = co_await commit_once(access, std::move(body));
+  if (!done && done.error().code == ErrorCode::failed && !objection.empty())
+    co_return refuse(std::move(objection));
+  co_return done;
+}
+
+/// Looks the ID up in a current state. A server whose setting is off still serves the IDs that it
+/// finds, but asks no leader about others.
+template <class Row>
+Task<Result<std::optional<Row>>> look_up(Access access,
+                                         std::optional<Row> (*find)(Access, const std::string&),
+                                         std::string id) {
+  if (!access.context->settings->agentless_services && !find(access, id)) co_return std::nullopt;
+  CONCLAVE_CO_TRY(co_await catch_up(access.context, access.requester));
+  co_return find(access, id);
+}
+
+Deregister removal_of(std::string service_id, std::string check_id) {
+  return {std::string(api::agentless_node), std::move(service_id), std::move(check_id)};
+}
+
+/// Whether the client connects from this IP address or host name.
+Task<bool> is_client_at(Access access, std::string host) {
+  const auto found = co_await conclave::look_up(access.context->loop, std::move(host),
+                                                system_clock().boot_now() + replica_lookup_timeout);
+  co_return found&& std::ranges::any_of(*found, [access](const auto& address) {
+    return address.to_string() == access.requester->address;
+  });
+}
+
+/// `conclave run` takes an ID in maintenance over without replacing its checks.
+bool is_in_use(Access access, const api::NodeService& holder) {
+  const bool in_maintenance =
+      stored_check(*access.context, agent::maintenance_id(holder.id)).has_value();
+  const ReadSnapshot state = whole_state(*access.context);
+  bool is_live = false;
+  visit_service_checks(
+      state.rows(), api::agentless_node, holder.id, [&](const api::HealthCheck& check) {
+        is_live = definition_version(state.rows(), check) && !finds_nothing(check) &&
+                  !(in_maintenance && check.check_id.starts_with(api::wrapper_check_prefix));
+        return !is_live;
+      });
+  return is_live;
+}
+
+/// Whether `wanted` runs beside `holder`, which has its ID. Later requests carry only that ID, so
+/// the client must connect from the instance's address. If the instance has merely moved, the
+/// holder's checks take the old address out of traffic.
+Task<bool> is_second_replica(Access access, api::NodeService holder, api::NodeService wanted) {
+  if (holder.service != wanted.service || holder.address == wanted.address ||
+      !is_in_use(access, holder) || !may_write(access, wanted.service))
+    co_return false;
+  if (!co_await is_client_at(access, wanted.address)) co_return false;
+  co_return !co_await is_client_at(access, holder.address);
+}
+
+/// Whether `wanted` must leave a free ID free, because a replica that had it may still use it.
+Task<bool> is_later_replica(Access access, api::NodeService wanted) {
+  if (!may_write(access, wanted.service) || !has_had_replicas(*access.context, wanted))
+    co_return false;
+  co_return co_await is_client_at(access, wanted.address);
+}
+
+void use_replica_ids(Access access, Register& command) {
+  const auto rename = [access](auto&... ids) { ((ids = replica_id(access, ids)), ...); };
+  if (command.service) rename(command.service->id);
+  for (api::HealthCheck& check : command.checks) rename(check.check_id, check.service_id);
+  if (!command.agentless) return;
+  for (api::CheckDefinition& check : command.agentless->definitions)
+    rename(check.id, check.service_id);
+}
+
+Task<Result<Beat>> beat_as_permitted(Access access, Heartbeats* heartbeats, Heartbeat heartbeat) {
+  const auto check = meant_check(access, heartbeat.check_id);
+  if (!check || check->service_id.empty()) co_return Beat::unknown;
+  heartbeat.check_id = check->check_id;
+  heartbeat.service = check->service_name;
+  CONCLAVE_CO_TRY(co_await authorize_write(access.context, access.requester, api::Resource::service,
+                                           heartbeat.service));
+  co_return co_await heartbeats->send(std::move(heartbeat));
+}
+
+/// One attempt, which returns a warning or "". With `yields`, it can fail with id_just_taken.
+Task<Result<std::string>> try_registration(Access access, Register command, bool yields) {
+  AccessContext& context = *access.context;
+  const api::NodeService wanted = command.service.value_or(api::NodeService{});
+  CONCLAVE_CO_TRY(co_await catch_up(access.context, access.requester));
+  if (yields && command.service)
+    command.service->modify_index = read_meta(whole_state(context).rows()).revision + 1;
+  auto before = meant_service(access, wanted.id);
+  if (!before) before = stored_service(context, wanted.id);
+  bool is_replica = before && !equal_ignoring_case(before->id, wanted.id);
+  if (!is_replica && command.agentless && !command.agentless->replaces_checks) {
+    if (before) {
+      is_replica = co_await is_second_replica(access, *before, wanted);
+    } else if (!command.checks.empty()) {
+      is_replica = co_await is_later_replica(access, wanted);
+    }
+  }
+  if (is_replica) use_replica_ids(access, command);
+  CONCLAVE_CO_TRY(co_await commit_registration(access, std::move(command)));
+  if (is_replica) {
+    co_return fmt::format("replicas share the service ID {}, so this one is listed as {}",
+                          in_quotes(wanted.id), in_quotes(replica_id(access, wanted.id)));
+  }
+  if (!before || (before->address == wanted.address && before->port == wanted.port)) co_return "";
+  const std::string warning = fmt::format(
+      "service ID {} moved from {} port {} to {} port {}; each instance needs an ID of its own",
+      in_quotes(wanted.id), in_quotes(before->address), before->port, in_quotes(wanted.address),
+      wanted.port);
+  address_changes(context.metrics).add();
+  log_warn("agentless", "{}", warning);
+  co_return warning;
+}
+
+}  // namespace
+
+Counter& address_changes(Metrics& metrics) {
+  return metrics.counter("conclave.agentless.address_changes",
+                         "Registrations that gave a known service ID another address or port");
+}
+
+bool takes_registrations(AccessContext& context) {
+  return context.settings->agentless_services &&
+         !is_agentless_name_taken(whole_state(context).rows());
+}
+
+Task<Result<std::string>> register_service(Access access, api::ServiceDefinition service,
+                                           bool replaces_checks) {
+  AccessContext& context = *access.context;
+  CONCLAVE_CO_TRY_ASSIGN(
+      const Register command,
+      service_registration(std::move(service), replaces_checks, context.settings->datacenter));
+  for (int races = 0;; ++races) {
+    auto warning = co_await try_registration(access, command, races < registration_races_max);
+    if (warning || warning.error().message != id_just_taken) co_return warning;
+  }
+}
+
+Task<Result<void>> register_check(Access access, api::CheckDefinition check) {
+  const std::string service_id = check.service_id;
+  CONCLAVE_CO_TRY_ASSIGN(const auto service, co_await look_up(access, meant_service, service_id));
+  if (!service) {
+    agent::normalise(check);
+    CONCLAVE_CO_TRY(agent::validate_check(check));
+    co_return fail(ErrorCode::not_found, "ServiceID \"" + service_id + "\" does not exist");
+  }
+  CONCLAVE_CO_TRY_ASSIGN(Register command, check_registration(std::move(check)));
+  if (!equal_ignoring_case(service->id, service_id)) use_replica_ids(access, command);
+  co_return co_await commit_registration(access, std::move(command));
+}
+
+Task<Result<void>> remove_service(Access access, std::string id) {
+  CONCLAVE_CO_TRY_ASSIGN(const auto service, co_await look_up(access, meant_service, id));
+  // An empty ID would name the whole node.
+  if (!service || id.empty()) co_return agent::unknown_service(id);
+  co_return co_await commit_once(access, removal_of(service->id, ""));
+}
+
+Task<Result<void>> remove_check(Access access, std::string id) {
+  CONCLAVE_CO_TRY_ASSIGN(const auto check, co_await look_up(access, meant_check, id));
+  if (!check || id.empty()) co_return agent::unknown_check(id);
+  co_return co_await commit_once(access, removal_of("", check->check_id));
+}
+
+Task<Result<void>> set_maintenance(Access access, std::string service_id, bool enable,
+                                   std::string reason) {
+  CONCLAVE_CO_TRY_ASSIGN(const auto service, co_await look_up(access, meant_service, service_id));
+  if (!service) co_return agent::unknown_service(service_id);
+  CONCLAVE_CO_TRY(co_await authorize_write(access.context, access.requester, api::Resource::service,
+                                           service->service));
+  Register command = maintenance_registration(service->id, std::move(reason));
+  std::string check_id = command.checks.front().check_id;
+  auto known = stored_check(*access.context, check_id);
+  // A write to the catalog may have given the ID to a check that is no maintenance.
+  if (known &&
+      (!equal_ignoring_case(known->service_id, service->id) || known->status != "critical")) {
+    CONCLAVE_CO_TRY(
+        co_await commit_once(access, removal_of("", check_id), {.is_authorized = true}));
+    known.reset();
+  }
+  if (known.has_value() == enable) co_return Result<void>();
+  if (enable) co_return co_await commit_once(access, std::move(command));
+  co_return co_await commit_once(access, removal_of("", std::move(check_id)));
+}
+
+Task<Result<void>> send_heartbeat(Access access, Heartbeats* heartbeats, std::string check_id,
+                                  agent::CheckResult result) {
+  const Heartbeat heartbeat{.check_id = check_id,
+                            .status = std::string(agent::status_text(result.status)),
+                            .output = std::move(result.output)};
+  CONCLAVE_CO_TRY_ASSIGN(Beat beat, co_await beat_as_permitted(access, heartbeats, heartbeat));
+  if (beat == Beat::unknown) {  // This server may lag behind the registration.
+    CONCLAVE_CO_TRY(co_await look_up(access, meant_check, check_id));
+    CONCLAVE_CO_TRY_ASSIGN(beat, co_await beat_as_permitted(access, heartbeats, heartbeat));
+  }
+  if (beat == Beat::renewed) co_return Result<void>();
+  if (beat == Beat::unknown) co_return agent::unknown_check(check_id);
+  co_return fail(ErrorCode::failed, "CheckID \"" + check_id + "\" does not have associated TTL");
+}
+
+}  // namespace conclave::daemon::agentless

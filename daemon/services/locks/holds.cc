@@ -1,0 +1,194 @@
+#include "daemon/services/locks/holds.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "daemon/core/read/lock_read.h"
+#include "daemon/core/request/contact.h"
+#include "daemon/core/request/read.h"
+#include "daemon/core/request/watch/awaited_evaluation.h"
+#include "daemon/core/request/write.h"
+#include "daemon/core/state/locks/lock.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/tables/locks.h"
+
+namespace conclave::daemon {
+namespace {
+
+using api::HoldState;
+using api::LockHold;
+
+/// The error message for a waiter that gives up. Describes what blocked the waiter.
+std::string what_it_waited_for(const ReadRows& rows, const LockHold& hold) {
+  const auto lock_request = find_lock_request(rows, hold.fence);
+  return lock_request
+             ? refusal_text(rows, lock_request->locks, lock_request->limit, lock_request->fence)
+             : refusal_text(rows, {hold.lock}, 1, 0);
+}
+
+/// Commits on the server's own behalf, because the client's token may have been deleted.
+Task<Result<std::string>> release_hold(AccessContext* context, LockHold hold) {
+  std::string refusal = what_it_waited_for(whole_state(*context).rows(), hold);
+  ReleaseLock release{.lock = hold.lock, .fence = hold.fence, .hold = hold.number};
+  CONCLAVE_CO_TRY(co_await commit(context, as_server, {.body = std::move(release)}));
+  co_return refusal;
+}
+
+class LocalLockCalls final : public api::LockCalls {
+ public:
+  LocalLockCalls(AccessContext& context, Requester requester, Command command, bool waits)
+      : context_(context),
+        requester_(std::move(requester)),
+        command_(std::move(command)),
+        waits_(waits) {
+    // After a disconnect, the take must still end with a known outcome, so that it can be released.
+    requester_.cancellation = {};
+  }
+
+  Task<Result<LockHold>> take(std::string lease, std::string id) override {
+    TakeLock take = *body_as<TakeLock>(command_.body);
+    LockHold hold{.lock = take.locks.front(),
+                  .lease = lease,
+                  .is_lasting = !take.session.empty() || take.ttl_ms != 0 || take.refill_us != 0,
+                  .has_owner = !take.owner.empty()};
+    if (waits_) take.waits_by = lease;
+    if (!hold.is_lasting) take.session = lease;
+    // Skip the confirmation write if an undelivered grant would expire about as soon as the lease.
+    const bool could_linger =
+        hold.has_owner || !take.session.empty() ||
+        std::chrono::milliseconds(take.ttl_ms) > 2 * api::connection_lease_ttl;
+    take.is_provisional = waits_ && hold.is_lasting && could_linger && is_connection_lease(lease);
+    Command command = command_;
+    command.body = take;
+    command.request_id = std::move(id);
+    const Requester requester = requester_;
+    requester_.audit = nullptr;  // The audit entry lives only as long as the request.
+    const auto outcome = co_await commit(&context_, &requester, std::move(command));
+    if (!outcome) {
+      if (outcome.error().reason != Reason::session_not_found)
+        co_return std::unexpected(outcome.error());
+      // Either the client's own session has ended, or the lease has.
+      if (hold.is_lasting && !take.session.empty()) {
+        CONCLAVE_CO_TRY(co_await await_barrier(&context_, &requester, {}));
+        if (!can_keep_holds(whole_state(context_).rows(), take.session))
+          co_return std::unexpected(outcome.error());
+      }
+      co_return fail(ErrorCode::not_found, "the lease of this connection has expired");
+    }
+    if (outcome->fence == 0) {
+      co_return fail(ErrorCode::conflict,
+                     refusal_text(whole_state(context_).rows(), take.locks, take.limit, 0));
+    }
+    hold.fence = outcome->fence;
+    hold.number = outcome->revision;
+    hold.is_holder = outcome->done;
+    hold.needs_confirmation = take.is_provisional && !hold.is_holder;
+    co_return hold;
+  }
+
+  Task<Result<HoldState>> watch(LockHold hold, HoldState known,
+                                std::shared_ptr<api::CallCancel> cancel) override {
+    if (is_cut_off(context_.replica)) co_return std::unexpected(cut_off_error());
+    hold.is_holder = hold.is_holder || known == HoldState::held;
+    const WatchHold query{std::move(hold)};
+    ListOutput output;
+    std::optional<Evaluation> found = evaluate_now(context_, requester_, query, output);
+    const auto index = static_cast<std::uint64_t>(known);
+    if (!found || (!found->error && found->index == index)) {
+      const auto next = std::make_shared<AwaitedEvaluation>(context_.loop);
+      subscribe(context_, *next,
+                {.identity = "hold " + std::to_string(query.hold.number),
+                 .interest = query.interest(),
+                 .query = PermittedQuery(context_, requester_, query),
+                 .is_vital = true},
+                {.index = index}, !found);
+      cancel->set([weak = std::weak_ptr(next)] {
+        if (const auto waiting = weak.lock()) waiting->give_up();
+      });
+      const auto later = co_await next->wait();
+      if (later == nullptr) co_return known;
+      found = *later;
+    }
+    if (found->error) co_return std::unexpected(*found->error);
+    co_return static_cast<HoldState>(found->index);
+  }
+
+  Task<Result<bool>> confirm(LockHold hold) override {
+    return confirm_hold(&context_, requester_, std::move(hold));
+  }
+  Task<Result<std::string>> release(LockHold hold) override {
+    return release_hold(&context_, std::move(hold));
+  }
+
+ private:
+  AccessContext& context_;
+  Requester requester_;
+  const Command command_;
+  const bool waits_;
+};
+
+}  // namespace
+
+Task<Result<std::uint64_t>> try_lock(AccessContext* context, const Requester* requester,
+                                     Command command) {
+  const TakeLock take = *body_as<TakeLock>(command.body);
+  CONCLAVE_CO_TRY_ASSIGN(const auto outcome,
+                         co_await commit(context, requester, std::move(command)));
+  if (outcome.done) co_return outcome.fence;
+  co_return fail(ErrorCode::conflict,
+                 refusal_text(whole_state(*context).rows(), take.locks, take.limit, 0));
+}
+
+std::shared_ptr<api::LockCalls> lock_calls(AccessContext& context, Requester requester,
+                                           Command command, bool waits) {
+  return std::make_shared<LocalLockCalls>(context, std::move(requester), std::move(command), waits);
+}
+
+Interest WatchHold::interest() const {
+  return {.topics = {{TopicKind::lock_request, std::to_string(hold.fence)}}, .key_prefixes = {}};
+}
+
+Evaluation WatchHold::operator()(const PermittedRows& rows, ListOutput&) const {
+  const auto lock_request = find_lock_request(rows.all(), hold.fence);
+  for (const std::string& lock : lock_request ? lock_request->locks : std::vector{hold.lock}) {
+    auto allowed = rows.check(api::Resource::key, api::Level::write, lock);
+    if (!allowed) return Evaluation::refused(std::move(allowed).error());
+  }
+  HoldState state = hold.is_holder ? HoldState::held : HoldState::waiting;
+  if (lock_request && lock_request->hold(hold.number) != nullptr && !lock_request->is_revoked) {
+    state = lock_request->is_holder ? HoldState::held : HoldState::waiting;
+  } else if (stored_revision(rows.all()) >= hold.number) {  // Else this server is behind.
+    state = can_keep_holds(rows.all(), hold.lease) ? HoldState::gone : HoldState::orphaned;
+  }
+  return {.index = static_cast<std::uint64_t>(state), .index_is_identity = true};
+}
+
+Task<Result<bool>> confirm_hold(AccessContext* context, Requester requester, LockHold hold) {
+  RenewLock confirmation{.lock = hold.lock, .fence = hold.fence, .confirms = hold.number};
+  CONCLAVE_CO_TRY_ASSIGN(const auto outcome,
+                         co_await commit(context, &requester, {.body = std::move(confirmation)}));
+  co_return outcome.done;
+}
+
+Task<Result<std::string>> release_hold_for_agent(AccessContext* context, const Requester* requester,
+                                                 LockHold hold) {
+  CONCLAVE_CO_TRY(co_await await_barrier(context, as_server, api::ReadOptions{}));
+  const auto lock_request = find_lock_request(whole_state(*context).rows(), hold.fence);
+  const Hold* known = lock_request ? lock_request->hold(hold.number) : nullptr;
+  const bool is_its_own = known != nullptr && is_connection_lease(hold.lease) &&
+                          (known->session == hold.lease || known->waits_by == hold.lease);
+  for (const std::string& lock : lock_request ? lock_request->locks : std::vector{hold.lock}) {
+    const auto allowed =
+        check_permission(*context, *requester, api::Resource::key, api::Level::write, lock);
+    if (!allowed && !is_its_own) co_return std::unexpected(allowed.error());
+  }
+  co_return co_await release_hold(context, std::move(hold));
+}
+
+bool has_no_ttl(const AccessContext& context, const std::string& lock, std::uint64_t fence) {
+  const auto lock_request = find_holder(whole_state(context).rows(), lock, fence);
+  return lock_request &&
+         std::ranges::all_of(lock_request->holds, [](const Hold& one) { return one.ttl_ms == 0; });
+}
+
+}  // namespace conclave::daemon
