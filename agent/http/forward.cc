@@ -104,17 +104,20 @@ bool is_forwarded(const api::RouteRow& row) {
   return !row.has(api::Trait::internal) && !row.has(api::Trait::local);
 }
 
-/// Returns the pattern under which the route is forwarded. That is its whole family, such as
-/// /v1/health/, so that the routes of a newer server work too. Families that also have routes which
-/// must not be forwarded are an exception.
+/// Returns the pattern under which the route is forwarded, so that the routes of a newer server
+/// work too. That is its widest family, such as /v1/health/, in which all routes are forwarded.
 std::string_view forwarded_pattern(const api::RouteRow& row) {
-  const std::size_t slash = row.path.find('/', std::string_view("/v1/").size());
-  if (slash == std::string_view::npos || row.body != api::BodyKind::standard) return row.prefix();
-  const std::string_view family = row.path.substr(0, slash + 1);
-  const bool is_mixed = std::ranges::any_of(api::route_table::rows, [&](const api::RouteRow& one) {
-    return one.path.starts_with(family) && !is_forwarded(one);
-  });
-  return is_mixed ? row.prefix() : family;
+  const std::string_view prefix = row.prefix();
+  if (row.body != api::BodyKind::standard) return prefix;
+  for (std::size_t slash = prefix.find('/', std::string_view("/v1/").size());
+       slash != std::string_view::npos; slash = prefix.find('/', slash + 1)) {
+    const std::string_view family = prefix.substr(0, slash + 1);
+    const auto is_excluded = [&](const api::RouteRow& one) {
+      return one.path.starts_with(family) && !is_forwarded(one);
+    };
+    if (std::ranges::none_of(api::route_table::rows, is_excluded)) return family;
+  }
+  return prefix;
 }
 
 }  // namespace
