@@ -26,12 +26,13 @@ std::string_view name_without_identity(const Requester& requester, const Arrival
 }
 
 /// Sets the requester's flow, and returns its identity.
-std::string count_in_account(AccessContext& context, Requester& requester, const Arrival& arrival) {
+std::string find_account(AccessContext& context, Requester& requester, const Arrival& arrival) {
   // A token that was deleted before this request arrived must not be in the cache any more.
   Guard::open(context.hub).catch_up();
   std::string identity = identify(context, requester);
-  const std::string_view name =
-      names_a_client(identity) ? identity : name_without_identity(requester, arrival);
+  const std::string_view name = names_a_client(identity) && !arrival.ignores_token
+                                    ? identity
+                                    : name_without_identity(requester, arrival);
   if (arrival.connection != nullptr) {
     arrival.connection->belong_to(name);
     requester.flow = arrival.connection->flow();
@@ -39,7 +40,6 @@ std::string count_in_account(AccessContext& context, Requester& requester, const
     requester.flow = {.account = ClientAccounts::of_process().open(name)};
   }
   requester.flow.is_vital = arrival.is_vital;
-  requester.flow.account->requests.add();
   return identity;
 }
 
@@ -55,20 +55,25 @@ std::string identify(AccessContext& context, const Requester& requester) {
 
 api::Admitted begin_request(AccessContext& context, Requester& requester, const Arrival& arrival,
                             FunctionRef<api::Call()> describe) {
-  const std::string identity = count_in_account(context, requester, arrival);
+  const std::string identity = find_account(context, requester, arrival);
   context.admission.note_request(context.loop.executor());
-  if (context.admission.admits_all()) return {};
-  api::Call call = describe();
-  call.token = names_a_client(identity) ? identity : requester.token;
-  call.address = requester.address;
-  call.certificate = requester.certificate;
-  api::Admitted admitted = context.admission.admit(call);
-  if (api::AuditEntry* const entry = admitted.audit.entry()) entry->accessor_id = identity;
+  api::Admitted admitted;
+  if (!context.admission.admits_all()) {
+    api::Call call = describe();
+    call.token = names_a_client(identity) ? identity : requester.token;
+    call.address = requester.address;
+    call.certificate = requester.certificate;
+    admitted = context.admission.admit(call);
+    if (api::AuditEntry* const entry = admitted.audit.entry()) entry->accessor_id = identity;
+  }
+  // The ZooKeeper port offers a refused request again and again, and it must count only once.
+  if (!admitted.refusal) requester.flow.account->requests.add();
   return admitted;
 }
 
 void begin_probe(AccessContext& context, Requester& requester, const Arrival& arrival) {
-  count_in_account(context, requester, arrival);
+  find_account(context, requester, arrival);
+  requester.flow.account->requests.add();
 }
 
 bool try_turn(AccessContext& context, const Requester& requester) {

@@ -3,8 +3,8 @@
 /// The path of a client's request on a server. HTTP, etcd and ZooKeeper all take these steps:
 ///
 ///   1. The protocol decodes the request and describes its client as a Requester.
-///   2. begin_request() identifies the client, counts the request in its account, sheds load,
-///      applies rate limits and begins the audit entry.
+///   2. begin_request() identifies the client, finds its account, sheds load, applies rate limits,
+///      begins the audit entry, and counts the request if it is admitted.
 ///   3. The request waits for its client's turn on the loop.
 ///   4. authorize() runs the protocol's permission check, and catches up before a denial.
 ///   5. A read waits in await_barrier() (read.h). A write goes through commit() (write.h), which
@@ -31,6 +31,7 @@ std::string identify(AccessContext& context, const Requester& requester);
 struct Arrival {
   ClientConnection* connection = nullptr;  ///< nullptr = another node forwarded the request.
   bool is_vital = false;                   ///< The value of Flow::is_vital.
+  bool ignores_token = false;  ///< The operation needs no token, so a token names no account.
   std::string user = {};  ///< It names the account of a client that has logged in without a token.
 };
 

@@ -219,8 +219,10 @@ void add_server_routes(api::Router& router, ServerContext& context) {
   router.begin_requests_with([at = &context](api::Request& request, const api::RouteRow& row,
                                              const std::function<api::Call()>& describe) {
     Requester requester = requester_of(request, *at->settings);
-    api::Admitted admitted = begin_request(
-        *at, requester, {request.connection.get(), api::keeps_alive(request, row)}, describe);
+    const Arrival arrival{.connection = request.connection.get(),
+                          .is_vital = api::keeps_alive(request, row),
+                          .ignores_token = row.permission == api::Permission::none};
+    api::Admitted admitted = begin_request(*at, requester, arrival, describe);
     request.flow = std::move(requester.flow);
     return admitted;
   });

@@ -63,7 +63,6 @@ Connection::Connection(Connections& owner, std::uint64_t id, Client client,
 
 void Connection::enter(Phase next) {
   using enum Phase;
-  using enum Phase;
   constexpr std::pair<Phase, Phase> allowed[] = {
       {handshake, joining}, {joining, serving}, {joining, ending}, {serving, ending}};
   CONCLAVE_ASSERT(next == closed ? phase_ != closed
