@@ -40,7 +40,6 @@ std::string joined(const std::vector<std::string>& texts) {
   return all;
 }
 
-constexpr Nanos introduction_timeout = std::chrono::seconds(3);
 /// A server that was silent for this long no longer counts as found.
 constexpr Nanos silent_after = std::chrono::seconds(10);
 
@@ -214,12 +213,9 @@ Task<Result<void>> ClusterJoin::ask_at(std::string address) {
   JoinRequest request{.card = parts_.card()};
   // Starting a node that never was a member is itself a request to join.
   request.wants_in = parts_.wants_in || parts_.raft.configuration().servers.empty();
-  const std::string body = api::encode_record(request);
   for (int hop = 0; hop < hops_max; ++hop) {
-    const auto answer =
-        co_await parts_.rpc.call(address, api::RpcMethod::join, body, 2 * membership_call_timeout);
-    if (!answer) co_return fail("joining at " + address, answer.error());
-    const auto reply = api::decode_record<LeaderReply>(*answer);
+    const auto reply =
+        co_await api::ask(parts_.rpc, address, join_rpc, request, 2 * membership_call_timeout);
     if (!reply) co_return fail("joining at " + address, reply.error());
     if (reply->leader_address.empty()) co_return Result<void>();
     address = reply->leader_address;
@@ -337,11 +333,7 @@ Introduction ClusterJoin::own_introduction() const {
 }
 
 Task<Result<Introduction>> ClusterJoin::introduce(std::string address) {
-  const std::string request = api::encode_record(own_introduction());
-  auto reply =
-      co_await parts_.rpc.call(address, api::RpcMethod::introduce, request, introduction_timeout);
-  if (!reply) co_return fail(address, reply.error());
-  auto said = api::decode_record<Introduction>(*reply);
+  auto said = co_await api::ask(parts_.rpc, address, introduce_rpc, own_introduction());
   if (!said) co_return fail(address, said.error());
   if (auto noted = note(*said); !noted) co_return fail(address, noted.error());
   if (!parts_.card().is_initialised() && join_addresses().contains(address)) {

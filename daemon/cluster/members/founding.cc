@@ -15,8 +15,6 @@
 namespace conclave::daemon {
 namespace {
 
-/// A server looks for a living cluster before it accepts.
-constexpr Nanos proposal_timeout = std::chrono::seconds(15);
 /// The time for news of a server to reach all others: a few rounds of introductions.
 constexpr Nanos news_time = std::chrono::seconds(3);
 /// How long a -dev server waits for the addresses of its join list before it runs on its own.
@@ -141,19 +139,18 @@ Result<void> ClusterJoin::bootstrap_alone() {
   return become_member(log_of(alone));
 }
 
-/// All have to accept, this server first; a round that fails is begun again with the same proposal.
+/// All servers must accept, this one first. Each looks for a living cluster before it does. A round
+/// that fails is repeated with the same proposal.
 Task<void> ClusterJoin::found(BootstrapProposal proposal) {
   if (auto done = promise(proposal); !done) {
     say("promise", done.error().message);
     co_return;
   }
   BootstrapRequest request{.proposal = proposal};
-  const std::string accept = api::encode_record(request);
   const std::string& self = parts_.card().node.id;
   for (const FirstMember& member : proposal.members) {
     if (member.id == self) continue;
-    const auto accepted = co_await parts_.rpc.call(member.address, api::RpcMethod::bootstrap,
-                                                   accept, proposal_timeout);
+    const auto accepted = co_await api::ask(parts_.rpc, member.address, bootstrap_rpc, request);
     if (!accepted) {
       say("founding",
           fmt::format("{} ({}) has not agreed to bootstrap cluster {}: {}", member.name,
@@ -166,12 +163,10 @@ Task<void> ClusterJoin::found(BootstrapProposal proposal) {
   if (parts_.jobs.is_stopped() || parts_.card().is_initialised()) co_return;
   if (!become_member(log_of(proposal))) co_return;
   request.commit = true;
-  const std::string commit = api::encode_record(request);
   for (const FirstMember& member : proposal.members) {
     if (member.id == self) continue;
     // Who misses this hears it with the next introduction.
-    static_cast<void>(co_await parts_.rpc.call(member.address, api::RpcMethod::bootstrap, commit,
-                                               proposal_timeout));
+    static_cast<void>(co_await api::ask(parts_.rpc, member.address, bootstrap_rpc, request));
   }
 }
 
