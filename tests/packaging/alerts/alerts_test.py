@@ -15,7 +15,7 @@ RULES = ROOT / "packaging" / "prometheus" / "alerts.yml"
 MINUTES = 40
 
 PROBLEMS = re.findall(r'\{"(\w+)", Severity::', "".join(
-    path.read_text() for path in (ROOT / "daemon" / "operations" / "problems" / "rules").glob("*.cc")))
+    path.read_text() for path in (ROOT / "daemon/operations/problems/rules").glob("*.cc")))
 # These may be intended, so they fire nothing.
 QUIET = {"certificate_to_replace", "etcd_port_cleartext", "zookeeper_port_cleartext",
          "feature_level_low", "service_degraded", "zookeeper_users_unprotected"}
