@@ -21,6 +21,7 @@ from repository import ROOT, run
 
 BUILD = ROOT / "build" / "lint"
 TOGETHER = 24
+PACK_SOURCES = 96
 PACK_BATCHES_MIN = 3  # With fewer, looking for clashes costs as much as joining saves.
 # Sources are only checked together if they agree on these.
 OWN_FLAGS = ("-DCONCLAVE_CORE_MUTATIONS", "-fno-exceptions")
@@ -67,7 +68,7 @@ def packs(folders: Iterable[list[str]], commands: dict[str, Command]) -> list[li
         words = commands[batch[0]]["command"].split()
         key = (batch[0].startswith("tests/"), *(flag in words for flag in OWN_FLAGS))
         kind = kinds.setdefault(key, [[]])
-        if sum(map(len, kind[-1])) + len(batch) > TOGETHER:
+        if sum(map(len, kind[-1])) + len(batch) > PACK_SOURCES:
             kind.append([])
         kind[-1].append(batch)
     return [pack for kind in kinds.values() for pack in kind]
@@ -125,18 +126,21 @@ def clashing(sources: list[str], flags: list[str]) -> set[str]:
 def check_sources(sources: list[str], commands: dict[str, Command]) -> str:
     """The complaints. Names that clash are nobody's fault."""
     found = tidy(joined(sources), flags_of(sources, commands))
-    if "clang-diagnostic-error" in found:
-        found = "".join(tidy(joined([name]), flags_of([name], commands)) for name in sources)
+    if "clang-diagnostic-error" in found and len(sources) > 1:
+        half = len(sources) // 2
+        found = check_sources(sources[:half], commands) + check_sources(sources[half:], commands)
     return found.replace(f"{BUILD / 'joined'}/", "")
 
 
 def check_pack(pack: list[list[str]], commands: dict[str, Command]) -> str:
-    """The complaints. A batch whose names clash with the others is checked alone."""
+    """The complaints. The batches whose names clash with the others form a pack of their own."""
     sources = [name for batch in pack for name in batch]
     is_small = len(pack) < PACK_BATCHES_MIN
     clashes = set(sources) if is_small else clashing(sources, flags_of(sources, commands))
     apart = [batch for batch in pack if clashes.intersection(batch)]
     rest = [name for batch in pack if batch not in apart for name in batch]
+    if rest and apart:
+        return check_sources(rest, commands) + check_pack(apart, commands)
     return "".join(check_sources(part, commands) for part in [rest, *apart] if part)
 
 
