@@ -143,6 +143,12 @@ TEST(Rows, servers_never_compare_a_credential) {
   }
 }
 
+TEST(Rows, servers_compare_only_the_defaults_that_earlier_releases_report) {
+  const auto config = load({});
+  ASSERT_TRUE(config) << config.error().message;
+  EXPECT_EQ(config->shared_settings.size(), 135U) << "a new key needs compared_if_set";
+}
+
 TEST(Rows, a_reload_reports_the_changed_keys_that_it_does_not_apply) {
   for (const std::string role : {"server = true", "server = false"}) {
     const auto running = load({{"reconnect_timeout", "168h"}}, role);

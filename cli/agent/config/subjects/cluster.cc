@@ -17,7 +17,7 @@ constexpr std::string_view no_upgrade_help =
 constexpr KeyRule cluster_keys[] = {
     {"allow_split_brain", CONCLAVE_FIELD(allow_split_brain),
      "Conclave only: serve even if the cluster runs elsewhere; a lock can then have two holders",
-     Flag{"allow-split-brain"}},
+     Flag{"allow-split-brain"}, compared_if_set},
     {"autopilot.cleanup_dead_servers", CONCLAVE_FIELD(autopilot.cleanup_dead_servers),
      "remove failed servers from the quorum if a majority of the others is healthy"},
     {"autopilot.disable_upgrade_migration", CONCLAVE_FIELD(autopilot.disable_upgrade_migration),
