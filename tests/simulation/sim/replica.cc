@@ -170,7 +170,7 @@ void SimReplica::watch(std::string key, std::uint64_t index, SimTime wait, Done<
   waiters_.push_back({std::move(key), index, now() + wait, std::move(done)});
 }
 
-/// As daemon/core/request does: whoever stands on a topic that was touched looks again.
+/// Each watcher of a changed topic evaluates its query again, as in daemon/core/request.
 void SimReplica::wake(const daemon::ChangeSet& changes) {
   for (auto waiter = waiters_.begin(); waiter != waiters_.end();) {
     const bool touched = std::ranges::any_of(changes.topics, [&](const daemon::Topic& topic) {
