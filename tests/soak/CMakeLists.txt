@@ -14,3 +14,6 @@ foreach(case secured_restore partitions restarts single_server mutants)
                         LABEL soak TIMEOUT 1500 OWN_NETWORK)
 endforeach()
 set_property(TEST soak_restarts APPEND PROPERTY LABELS sanitized)
+if(CONCLAVE_SANITIZE)  # With sanitizers, the nodes and their clients need both cores.
+  conclave_schedule(soak_restarts 20)
+endif()

@@ -144,8 +144,9 @@ class Connections(Workload):
 
     def ask(self):
         asked_at, entrance = time.monotonic(), self.site.entrance()
+        target = f"{self.path}?wait={2 * self.site.patience}m"
         try:
-            client = LockClient(entrance.address, f"{self.path}?wait=2m", self.site.headers())
+            client = LockClient(entrance.address, target, self.site.headers())
         except OSError as error:
             self.excuse(asked_at, [entrance], error)
             raise ClaimEnded from None

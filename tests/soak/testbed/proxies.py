@@ -1,4 +1,6 @@
-"""nginx and HAProxy in front of an agent, with their default settings."""
+"""nginx and HAProxy in front of an agent, with their default settings.
+
+Their timeouts grow with the run's patience, like the times for which its clients wait."""
 
 import shutil
 import subprocess
@@ -11,6 +13,7 @@ events {{}}
 http {{
   access_log off; client_body_temp_path {scratch}; proxy_temp_path {scratch};
   fastcgi_temp_path {scratch}; uwsgi_temp_path {scratch}; scgi_temp_path {scratch};
+  proxy_read_timeout {nginx_s}s;
   server {{ listen {address}; location / {{ {rewrite} proxy_pass http://{agent}; }} }}
 }}
 """
@@ -18,8 +21,8 @@ http {{
 HAPROXY = """defaults
   mode http
   timeout connect 5s
-  timeout client 50s
-  timeout server 50s
+  timeout client {haproxy_s}s
+  timeout server {haproxy_s}s
 listen conclave
   bind {address}
   server agent {agent}
@@ -35,6 +38,7 @@ def start_proxy(name, agent, scratch, datacenter=None):
     rewrite = f'set $args "dc={datacenter}&$args";' if datacenter else ""
     config = scratch / f"{name}.conf"
     config.write_text(template.format(scratch=scratch, address=address, rewrite=rewrite,
-                                      agent=agent.address))
+                                      agent=agent.address, nginx_s=60 * agent.cluster.patience,
+                                      haproxy_s=50 * agent.cluster.patience))
     subprocess.Popen([shutil.which(name) or f"/usr/sbin/{name}", *flags, config])
     return address
