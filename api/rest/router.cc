@@ -215,7 +215,7 @@ Task<Response> Router::handle(Request request) {
   return audited(std::move(audit), std::move(work));
 }
 
-Task<Response> Router::dispatch(Request request, const RouteRow& row) {
+Task<Response> Router::dispatch(Request&& request, const RouteRow& row) {
   Form form;
   form.pretty = options_.pretty_always || request.has_parameter("pretty");
   form.gzip = accepts_gzip(request.header("accept-encoding"));

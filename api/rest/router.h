@@ -25,8 +25,9 @@ class RouteRow;
 enum class BodyKind : std::uint8_t;
 
 /// `rest` is the path after the route's prefix, decoded once ("web" of /v1/health/service/web; may
-/// contain slashes).
-using HandlerFunction = std::function<Task<Response>(Request request, std::string rest)>;
+/// contain slashes). A coroutine must take both by value. A function that only passes them on takes
+/// references, because each move of a request costs hundreds of instructions.
+using HandlerFunction = std::function<Task<Response>(Request&& request, std::string&& rest)>;
 
 struct Route {
   std::string prefix;  ///< "/v1/kv/" (matches what follows) or "/v1/status/leader" (exact).
@@ -109,7 +110,7 @@ class Router final : public HttpServer::Handler {
   };
   Match find(std::string_view path, Method method) const;
   /// handle() after admission.
-  Task<Response> dispatch(Request request, const RouteRow& row);
+  Task<Response> dispatch(Request&& request, const RouteRow& row);
   /// The answer if no handler is needed: unknown path, wrong method, blocked endpoint, ...
   std::optional<Response> answer_early(const Request& request, const Match& match,
                                        const RouteRow& row) const;

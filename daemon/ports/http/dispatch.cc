@@ -106,7 +106,8 @@ Result<void> check(const RouteRow& row, ServerContext& context, const Requester&
 }
 
 Task<api::Response> check_and_handle(const Binding* endpoint, ServerContext* context,
-                                     Requester requester, api::Request request, std::string rest) {
+                                     Requester&& requester, api::Request&& request,
+                                     std::string&& rest) {
   if (const auto allowed = check(*endpoint->route, *context, requester, request, rest); !allowed) {
     return answered(api::error_response(allowed.error()));
   }
@@ -127,17 +128,6 @@ bool would_deny(const RouteRow& row, ServerContext& context, const Requester& re
          !check_whole(row.permission, context, requester);
 }
 
-Task<api::Response> catch_up_and_handle(const Binding* endpoint, ServerContext* context,
-                                        Requester requester, api::Request request,
-                                        std::string rest) {
-  const auto current = co_await catch_up(
-      context, &requester,
-      needs_current_token(*endpoint->route, request) ? Consistency::standard : Consistency::stale);
-  if (!current) co_return api::error_response(current.error());
-  co_return co_await check_and_handle(endpoint, context, std::move(requester), std::move(request),
-                                      std::move(rest));
-}
-
 /// Blocking queries, waits for a lock or a task, and snapshots take long by their nature.
 bool is_meant_to_wait(const RouteRow& row, const api::Request& request) {
   return request.has_parameter("index") || request.has_parameter("wait") ||
@@ -155,18 +145,25 @@ Task<api::Response> handle_and_time(const Binding* endpoint, ServerContext* cont
     const auto turn = co_await await_turn(context, &requester);
     if (!turn) co_return api::error_response(turn.error());
   }
-  const auto handle =
-      would_deny(*endpoint->route, *context, requester) ? catch_up_and_handle : check_and_handle;
-  api::Response response =
-      co_await handle(endpoint, context, std::move(requester), std::move(request), std::move(rest));
+  Result<void> current;
+  if (would_deny(*endpoint->route, *context, requester)) {
+    current =
+        co_await catch_up(context, &requester,
+                          needs_current_token(*endpoint->route, request) ? Consistency::standard
+                                                                         : Consistency::stale);
+  }
+  Task<api::Response> work = current ? check_and_handle(endpoint, context, std::move(requester),
+                                                        std::move(request), std::move(rest))
+                                     : answered(api::error_response(current.error()));
+  api::Response response = co_await std::move(work);
   if (is_timed) log_if_slow(flow, method, endpoint->route->path, context->clock.boot_now() - began);
   co_return response;
 }
 
 api::HandlerFunction local_handler_of(const std::shared_ptr<const Binding>& endpoint,
                                       ServerContext& context) {
-  api::HandlerFunction here = [bound = endpoint, at = &context](api::Request request,
-                                                                std::string rest) {
+  api::HandlerFunction here = [bound = endpoint, at = &context](api::Request&& request,
+                                                                std::string&& rest) {
     const RouteRow& row = *bound->route;
     Requester requester = requester_of(request, *at->settings);
     if (row.permission == none) requester.token.clear();
@@ -179,8 +176,8 @@ api::HandlerFunction local_handler_of(const std::shared_ptr<const Binding>& endp
   if (row.by == api::AnsweredBy::any_server) return here;
   api::HandlerFunction at_leader = context.forwarder.at_leader(here);
   if (row.by == api::AnsweredBy::leader) return at_leader;
-  return [here = std::move(here), at_leader = std::move(at_leader)](api::Request request,
-                                                                    std::string rest) {
+  return [here = std::move(here), at_leader = std::move(at_leader)](api::Request&& request,
+                                                                    std::string&& rest) {
     const bool stale = request.has_parameter("stale");
     return (stale ? here : at_leader)(std::move(request), std::move(rest));
   };
@@ -191,16 +188,17 @@ api::HandlerFunction handler_of(const std::shared_ptr<const Binding>& endpoint,
   api::HandlerFunction local = local_handler_of(endpoint, context);
   const RouteRow* const row = &*endpoint->route;
   if (row->scope == Scope::here || row->scope == Scope::any) return local;
-  return [row, at = &context, local = std::move(local)](api::Request request, std::string rest) {
-    if (is_for_elsewhere(*at, request) &&
-        !(row->has(api::Trait::mirrored) && use_mirror(*at, rest, request))) {
-      return pass_on(at, std::move(request));
-    }
-    if (row->scope == Scope::primary && at->federation.is_secondary()) {
-      return change_acl_at_owner(at, &local, std::move(request), std::move(rest));
-    }
-    return local(std::move(request), std::move(rest));
-  };
+  return
+      [row, at = &context, local = std::move(local)](api::Request&& request, std::string&& rest) {
+        if (is_for_elsewhere(*at, request) &&
+            !(row->has(api::Trait::mirrored) && use_mirror(*at, rest, request))) {
+          return pass_on(at, std::move(request));
+        }
+        if (row->scope == Scope::primary && at->federation.is_secondary()) {
+          return change_acl_at_owner(at, &local, std::move(request), std::move(rest));
+        }
+        return local(std::move(request), std::move(rest));
+      };
 }
 
 }  // namespace

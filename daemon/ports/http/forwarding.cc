@@ -117,7 +117,7 @@ Task<Result<api::RpcReply>> answer_call(std::shared_ptr<const Answering> with, a
 }  // namespace
 
 api::HandlerFunction LeaderForwarder::at_leader(api::HandlerFunction handler) {
-  return [this, inner = std::move(handler)](api::Request request, std::string rest) {
+  return [this, inner = std::move(handler)](api::Request&& request, std::string&& rest) {
     return serve(&inner, std::move(request), std::move(rest));
   };
 }
@@ -185,7 +185,7 @@ Task<Result<api::Response>> LeaderForwarder::call(std::string address, std::stri
 }
 
 api::HandlerFunction relayed_while_stalled(api::HandlerFunction here, ServerContext& context) {
-  return [here = std::move(here), at = &context](api::Request request, std::string rest) {
+  return [here = std::move(here), at = &context](api::Request&& request, std::string&& rest) {
     if (!is_stalled(at->replica) || !is_from_own_host(request))
       return here(std::move(request), std::move(rest));
     return at->forwarder.relay_read(std::move(request), at->settings->node_name,
