@@ -1,21 +1,44 @@
 // /v1/agent/service*, /v1/agent/services: registration and reads.
 
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include "agent/http/handlers.h"
-#include "agent/http/ignored_fields.h"
 #include "agent/http/parameters.h"
 #include "agent/http/registries.h"
 #include "agent/rules/definitions.h"
+#include "api/codec/json_value.h"
 #include "api/codec/reader.h"
 #include "api/codec/writer.h"
+#include "api/http/message.h"
 #include "api/model/agent_service.h"
+#include "api/rest/ignored_fields.h"
 #include "api/rest/respond.h"
+#include "api/rest/unusable_fields.h"
 #include "base/core/parse_bool.h"
+#include "base/core/printable.h"
+#include "base/run/log.h"
 
 namespace conclave::agent {
 
 namespace {
+
+/// Tells the client and the log about the fields of a registration that have no effect.
+/// `response`: to a successful /v1/agent/service/register with that body.
+api::Response warn_of_ignored_fields(api::Response response, std::string_view body) {
+  const api::JsonValue service = api::parse_json(body).value_or(api::JsonValue());
+  api::FieldWarnings warnings;
+  api::warn_of_mesh_fields(&service, warnings);
+  api::warn_of_unusable_fields(&service, warnings);
+  const api::JsonValue* name = service.find("Name");
+  if (name != nullptr && name->if_string() != nullptr) {
+    for (const std::string& warning : warnings) {
+      log_warn("agent", "Service {}: {}", in_quotes(*name->if_string()), warning);
+    }
+  }
+  return api::with_warnings(std::move(response), warnings);
+}
 
 /// True if the parameter has no value or is true.
 bool replace_checks_wanted(const api::Request& request) {

@@ -27,7 +27,7 @@ enum class SecurityStep : std::uint8_t {
 template <>
 inline constexpr std::uint64_t enum_end<SecurityStep> = 6;
 
-/// The phases of CA rotation (daemon/cluster/security/rotation.h), in order. The numeric values are
+/// The phases of CA rotation (daemon/cluster/security), in order. The numeric values are
 /// persisted, so they must not change.
 enum class RotationPhase : std::uint8_t {
   done = 0,     ///< There is one CA.

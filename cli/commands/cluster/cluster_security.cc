@@ -1,28 +1,173 @@
 // `cluster secure` and `cluster open`. api/model/security.h defines the steps.
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <istream>
 #include <optional>
+#include <ostream>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "api/etcd/reports.h"
+#include "api/model/clients.h"
 #include "api/model/security_step.h"
+#include "api/zookeeper/reports.h"
 #include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/run/file.h"
+#include "cli/commands/client_flags.h"
 #include "cli/commands/cluster/anonymous_discovery.h"
 #include "cli/commands/cluster/cluster_steps.h"
 #include "cli/commands/cluster/datacenters.h"
-#include "cli/commands/cluster/locked_out.h"
-#include "cli/commands/cluster/management_token.h"
+#include "cli/commands/columns.h"
 #include "cli/commands/command.h"
+#include "cli/commands/terminal.h"
 
 namespace conclave::cli {
 namespace {
+
+/// Destination for the secret of the management token.
+struct TokenSink {
+  Terminal& terminal;
+  std::string file;        ///< "" = print the secret instead.
+  bool has_taken = false;  ///< This run has created a token.
+
+  /// Checks that the file is writable before the token is created, so the secret cannot be lost.
+  Result<void> prepare() const;
+  /// Returns the secret saved by an earlier run; "" if there is none.
+  std::string saved_secret() const;
+  void take(const std::string& secret);
+};
+
+constexpr std::size_t secret_bytes_max = 4'096;
+
+Result<void> TokenSink::prepare() const {
+  if (file.empty() || path_exists(file)) return {};
+  CONCLAVE_TRY(write_file_atomically(file, ""));
+  return remove_file(file);
+}
+
+std::string TokenSink::saved_secret() const {
+  if (file.empty() || !path_exists(file)) return {};
+  return std::string(trim_spaces(read_file(file, secret_bytes_max).value_or("")));
+}
+
+void TokenSink::take(const std::string& secret) {
+  has_taken = true;
+  if (!file.empty()) {
+    const auto written = write_file_atomically(file, secret + "\n");
+    if (written) {
+      terminal.out << "\n     The management token was saved to " << file << ".\n\n";
+      return;
+    }
+    terminal.err << printable(written.error().message) << "\n";
+  }
+  terminal.out
+      << "\n     Management token (all permissions). Store it safely; it is shown only once:\n\n"
+         "         export CONSUL_HTTP_TOKEN="
+      << secret << "\n\n";
+}
+
+/// The management token that `cluster secure` and `cluster open` create if the cluster has none.
+/// Bootstraps ACLs if needed, and returns a client whose token may manage them.
+Result<AgentClient> bootstrap_acls(const AgentClient& client, TokenSink& sink) {
+  CONCLAVE_TRY_ASSIGN(const auto answer, client.call("PUT", "/v1/acl/bootstrap"));
+  if (answer.status == 200) {
+    CONCLAVE_TRY_ASSIGN(const auto token, decode_answer<api::JsonValue>(answer.body));
+    const api::JsonValue* secret = token.find("SecretID");
+    if (secret == nullptr || secret->if_string() == nullptr) {
+      return fail(ErrorCode::failed, "the bootstrap response has no SecretID");
+    }
+    sink.take(*secret->if_string());
+    return client.with_token(*secret->if_string());
+  }
+  // 401 means that this server has not enabled ACLs yet, so it requires no token.
+  if (answer.status == 401) return client;
+  if (answer.status != 403) return std::unexpected(unexpected_response(answer));
+  if (client.has_token()) return client;
+  if (std::string saved = sink.saved_secret(); !saved.empty())
+    return client.with_token(std::move(saved));
+  return fail(ErrorCode::denied,
+              "ACLs are already bootstrapped: set CONSUL_HTTP_TOKEN to the management token, or to "
+              "another token that may manage ACLs");
+}
+
+/// The name under which a ZooKeeper client can be given a token.
+std::string bindable_name(const api::UnpermittedClient& client) {
+  const auto proved = std::ranges::find_if(
+      client.identities, [](const std::string& one) { return !one.starts_with("token:"); });
+  return proved == client.identities.end() ? "ip:" + client.address : *proved;
+}
+
+std::string unchecked_clients(const Result<api::ClientReport>& report) {
+  if (!report)
+    return printable("The clients could not be listed: " + report.error().message) + "\n";
+  std::string text = report->has_more ? "There are more clients than these.\n" : "";
+  for (const api::UnansweredServer& server : report->unanswered)
+    text += printable(fmt::format("The clients of {} are missing: {}", server.node, server.error)) +
+            "\n";
+  return text;
+}
+
+/// What `cluster secure` says about the clients of the etcd and ZooKeeper ports.
+/// Names the connected clients and the ZooKeeper identities that the last step would lock out, and
+/// what helps them. It also says what could not be checked. "" if there is nothing to say.
+std::string describe_locked_out(const AgentClient& client) {
+  const auto tree = client.get<api::zookeeper::TreeReport>("/v1/zookeeper/status");
+  const auto keyspace = client.get<api::etcd::StatusReport>("/v1/etcd/status");
+  const bool has_zookeeper = tree && tree->is_enabled;
+  if (!has_zookeeper && !(keyspace && keyspace->is_enabled)) return "";
+
+  const auto report =
+      client.get<api::ClientReport>(api::clients_path, {{"unpermitted", "true"}, {"limit", "250"}});
+  std::vector<std::vector<std::string>> rows{{"  Port", "Address", "Identities", "Connections"}};
+  std::set<std::string> names;
+  bool has_etcd_clients = false;
+  for (const api::UnpermittedClient& one : report.value_or(api::ClientReport{}).unpermitted) {
+    const std::string identities = fmt::format("{}", fmt::join(one.identities, " "));
+    rows.push_back({"  " + one.port, one.address, identities.empty() ? "-" : identities,
+                    std::to_string(one.connections)});
+    has_etcd_clients = has_etcd_clients || one.port == "etcd";
+    if (one.port == "zookeeper") names.insert(bindable_name(one));
+  }
+  using Identities = std::vector<api::zookeeper::IdentityReport>;
+  // Between the last two steps, only a client with the management token may list them.
+  const auto identities =
+      has_zookeeper ? client.get<Identities>("/v1/zookeeper/identities") : Identities();
+  for (const api::zookeeper::IdentityReport& identity : identities.value_or(Identities())) {
+    if (!identity.accessor_id.empty() || names.contains(identity.name)) continue;
+    rows.push_back({"  zookeeper", "-", identity.name, "-"});
+    names.insert(identity.name);
+  }
+
+  std::string text;
+  if (rows.size() > 1) {
+    text =
+        "\nThe last step locks out these clients, and identities without a token:\n\n" +
+        align_columns(std::move(rows)) +
+        "\nTo keep them working, stop before it with -until known, and create tokens for them.\n";
+  }
+  if (has_etcd_clients) {
+    text +=
+        "etcd's clients need a token with an `etcd` rule, or users of their own "
+        "(docs/reference/etcd.md).\n";
+  }
+  if (!names.empty())
+    text += "ZooKeeper's clients get a token with `znode` rules through an identity:\n\n";
+  for (const std::string& name : names) {
+    text += fmt::format("  conclave zookeeper identity set {}-accessor-id ACCESSOR {}\n",
+                        name.starts_with("digest:") ? "-password-file FILE " : "",
+                        printable(shell_word(name)));
+  }
+  if (const std::string unchecked = unchecked_clients(report); !unchecked.empty())
+    text += "\n" + unchecked;
+  return text.empty() ? text : text + "\n";
+}
 
 using api::SecurityReport;
 using api::SecurityStep;

@@ -4,25 +4,183 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
+#include <map>
 #include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
 
+#include "api/etcd/reports.h"
 #include "api/model/agent_member.h"
+#include "api/model/agent_service.h"
+#include "api/model/agentless.h"
+#include "api/model/catalog.h"
 #include "api/model/lock_keys.h"
 #include "api/model/obstacle.h"
+#include "api/model/once.h"
+#include "api/model/problem.h"
+#include "api/model/queue.h"
+#include "api/zookeeper/reports.h"
 #include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "base/core/similar.h"
 #include "base/core/text.h"
+#include "base/core/utc.h"
 #include "base/run/clock.h"
+#include "cli/commands/client_flags.h"
 #include "cli/commands/cluster/datacenters.h"
 #include "cli/commands/command.h"
-#include "cli/commands/diagnose/why_objects.h"
-#include "cli/commands/diagnose/why_obstacles.h"
 #include "cli/commands/diagnose/why_sentences.h"
 #include "cli/commands/locks/lock_semaphore.h"
 
 namespace conclave::cli {
 namespace {
+
+// The lines of `conclave why` about states outside an object that refuse its requests or hide its
+// instances. They also apply to a name that no object has. A lookup that fails adds no line.
+
+/// Each problem with the kind of object whose requests it refuses; "" = every kind.
+constexpr std::pair<std::string_view, std::string_view> refusing_rules[] = {
+    {"quota_reached", ""},
+    {"disk_reserve_reached", ""},
+    {"audit_log_failing", ""},
+    {"connections_refused", ""},
+    {"memory_budget_spent", ""},
+    {"client_limited", ""},
+    {"etcd_alarm", "etcd-key"},
+    {"etcd_import_unfinished", "etcd-key"},
+    {"zookeeper_import_unfinished", "znode"},
+};
+
+/// These problems of a node leave the catalog's view of its instances out of date.
+constexpr std::string_view outdating_rules[] = {"checks_not_run", "node_without_agent"};
+
+/// Returns the IDs of the instances that only the agent shows.
+std::vector<std::string> unsynced_ids(const AgentClient& client, const std::string& service,
+                                      const std::vector<api::ServiceEntry>& instances) {
+  auto own = client.get<std::map<std::string, api::AgentService>>("/v1/agent/services");
+  if (!own) return {};
+  std::erase_if(*own,
+                [&](const auto& one) { return !equal_ignoring_case(one.second.service, service); });
+  if (own->empty()) return {};
+  const auto node = client.node_name();
+  for (const api::ServiceEntry& instance : instances) {
+    const std::string& place = instance.node.node;
+    if (!node || equal_ignoring_case(place, *node) || place == api::agentless_node)
+      own->erase(instance.service.id);
+  }
+  std::vector<std::string> ids;
+  for (const auto& [id, _] : *own) ids.push_back(id);
+  return ids;
+}
+
+/// The problems of the cluster that refuse requests for objects of that kind.
+std::vector<std::string> refusing_problems(const api::ProblemReport& report,
+                                           std::string_view kind) {
+  std::vector<std::string> lines;
+  for (const auto& [rule, refused] : refusing_rules) {
+    const auto problem = std::ranges::find(report.problems, rule, &api::Problem::name);
+    if (problem != report.problems.end() && (refused.empty() || refused == kind))
+      lines.push_back(fmt::format("{}: {}", rule, problem->text()));
+  }
+  return lines;
+}
+
+/// Why clients may get other instances of a service than those that were registered. `instances`
+/// are those that the catalog shows to `client`.
+std::vector<std::string> hidden_instances(const AgentClient& client, const std::string& service,
+                                          const std::vector<api::ServiceEntry>& instances,
+                                          const api::ProblemReport& report) {
+  std::vector<std::string> lines;
+  const std::vector<std::string> unsynced = unsynced_ids(client, service, instances);
+  if (!unsynced.empty()) {
+    lines.push_back(fmt::format("This agent has registered {}, which the catalog does not show.",
+                                in_words(unsynced, 3)));
+  }
+  for (const api::Problem& problem : report.problems) {
+    const bool has_instance = std::ranges::any_of(instances, [&](const api::ServiceEntry& one) {
+      return equal_ignoring_case(one.node.node, problem.object);
+    });
+    const bool is_doubt = problem.name == "statuses_held" || problem.name == "probes_moved";
+    // An agent that cannot sync may have an instance that the catalog knows nothing of.
+    if (problem.name == "catalog_sync_failing" || (is_doubt && !instances.empty()) ||
+        (has_instance && std::ranges::count(outdating_rules, problem.name) > 0))
+      lines.push_back(fmt::format("{}: {}", problem.name, problem.text()));
+  }
+  if (!client.has_token() || instances.empty()) return lines;
+  const auto open = client.without_token().get<std::vector<api::ServiceEntry>>(
+      "/v1/health/service/" + escape_query(service));
+  if (open && open->size() < instances.size()) {
+    lines.push_back(fmt::format(
+        "Clients without a token see {} of {}. So does DNS, unless acl.tokens.dns is set.",
+        open->size(), counted(instances.size(), "instance")));
+  }
+  return lines;
+}
+
+// Builds the paragraph that `conclave why` prints for a job, a queue, an etcd key or a znode, and
+// the lines about an object's problems. Does no I/O.
+
+std::string why_job(const api::OnceJob& job) {
+  const std::string period = job.unit.empty() ? job.per : job.unit + " (" + job.zone + ")";
+  std::string text = fmt::format("Job {} runs once per {}.", job.name, period);
+  if (!job.runs.empty()) {
+    const api::OnceRun& run = job.runs.front();
+    text += fmt::format(" Its latest run began at {} on {}, and its state is {}{}.", run.began,
+                        run.host, run.state,
+                        run.exit_code ? fmt::format(" (exit code {})", *run.exit_code) : "");
+    if (run.state == api::run_states::failed || run.state == api::run_states::lost) {
+      text += " In that run's period, `conclave once` runs the job again only with -retry.";
+    } else if (run.state == api::run_states::succeeded) {
+      text += " It does not run again in that run's period.";
+    }
+  }
+  return printable(text);
+}
+
+/// Returns "" for a queue without tasks, which does not exist.
+std::string why_queue(const api::QueueInfo& queue) {
+  const std::uint64_t tasks = queue.ready + queue.taken + queue.delayed + queue.behind + queue.dead;
+  if (tasks == 0) return "";
+  return printable(fmt::format(
+      "Queue {} has {}: {} ready, {} taken, {} delayed, {} behind an earlier one and {} dead.{}",
+      queue.queue, counted(tasks, "task"), queue.ready, queue.taken, queue.delayed, queue.behind,
+      queue.dead,
+      queue.oldest.empty() ? "" : " The oldest ready task was enqueued at " + queue.oldest + "."));
+}
+
+std::string why_etcd_key(std::string_view name, const api::etcd::KeyReport& key) {
+  return printable(fmt::format(
+      "The etcd key {} has version {}, written at revision {}. {}", name, key.version,
+      key.mod_revision,
+      key.lease.empty() ? "It has no lease." : "It is deleted when lease " + key.lease + " ends."));
+}
+
+std::string why_znode(const api::zookeeper::ZnodeReport& node) {
+  return printable(fmt::format(
+      "The ZooKeeper node {} is of the kind {}, has {} {}, and was last written at {}.{}",
+      node.path, node.kind, node.child_count, node.child_count == 1 ? "child" : "children",
+      format_utc(std::chrono::milliseconds(node.mtime)),
+      node.owner.empty() ? "" : " It is deleted when session " + node.owner + " ends."));
+}
+
+/// One line for each problem of that object, each beginning with a line break.
+std::string problem_lines(const api::ProblemReport& report, std::string_view kind,
+                          std::string_view object) {
+  std::string lines;
+  for (const api::Problem& problem : report.problems) {
+    if (problem.kind != kind || !equal_ignoring_case(problem.object, object)) continue;
+    // A command that leads back to `why` is of no use here.
+    const bool has_command = !problem.command.starts_with("conclave why ");
+    lines += fmt::format(
+        "\n{} {}", problem.is_critical() ? '!' : '-',
+        printable(fmt::format("{} since {}: {}{}", problem.name, problem.since, problem.text(),
+                              has_command ? " `" + problem.command + "`" : "")));
+  }
+  return lines;
+}
 
 constexpr const char* why_name_expected = "Specify exactly one name";
 constexpr Nanos why_timeout = std::chrono::seconds(15);

@@ -3,20 +3,64 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <utility>
 
 #include "api/cloud/object_store/envelope.h"
 #include "api/codec/reader.h"
 #include "api/codec/writer.h"
+#include "base/core/epoch.h"
 #include "base/core/format_head.h"
 #include "base/core/hash.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/run/clock.h"
-#include "daemon/operations/backup/outlived.h"
 
 namespace conclave::daemon::backup {
 namespace {
+
+/// Later times come from a wrong clock, and prove nothing.
+constexpr Nanos writer_lead_max = std::chrono::minutes(1);
+
+struct EpochExtent {
+  std::uint64_t first_index = UINT64_MAX;
+  std::uint64_t last_index = 0;
+  Nanos end{};
+};
+
+/// Two histories of a cluster may write into its folder until one gives way. Names sort by epoch,
+/// but the history that goes on may have the lower one. Pure.
+/// The epochs after whose last object a lower epoch has gone on writing. A stale cluster that
+/// starts again cannot cause this, because it ships nothing behind a higher epoch. Epochs of
+/// releases up to 0.4.0 are never among them.
+std::set<std::uint64_t> outlived_epochs(const Inventory& inventory, Nanos now) {
+  std::map<std::uint64_t, EpochExtent> extents;
+  const auto add = [&](Position position, Nanos time) {
+    EpochExtent& extent = extents[position.epoch];
+    extent = {std::min(extent.first_index, position.index),
+              std::max(extent.last_index, position.index), std::max(extent.end, time)};
+  };
+  std::set<std::uint64_t> restorable;
+  for (const StoredSnapshot& one : inventory.snapshots) {
+    add(one.position, one.time);
+    restorable.insert(one.position.epoch);
+  }
+  for (const StoredIncremental& one : inventory.incrementals) add(one.through, one.until);
+  std::set<std::uint64_t> outlived;
+  for (const auto& [epoch, extent] : extents) {
+    for (const std::uint64_t lower : restorable) {
+      if (lower >= epoch || epoch < first_random_epoch) break;
+      const EpochExtent& other = extents.at(lower);
+      // A predecessor whose clock was ahead has later times too, but no later entries.
+      const bool is_rival =
+          recoveries_in(lower) == recoveries_in(epoch) || other.last_index > extent.first_index;
+      if (is_rival && other.end > extent.end && other.end <= now + writer_lead_max)
+        outlived.insert(epoch);
+    }
+  }
+  return outlived;
+}
 
 std::vector<StoredSnapshot> complete_snapshots_in(std::span<const api::StoredObject> objects) {
   std::vector<StoredSnapshot> snapshots = snapshots_in(objects);

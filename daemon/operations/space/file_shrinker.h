@@ -1,7 +1,7 @@
 #pragma once
 
 /// Returns unused space to the file system. LMDB's file never shrinks, so a server copies its state
-/// into a new one (state_rewrite.h). The leader has the servers do so one at a time, itself last:
+/// into a new one. The leader has the servers do so one at a time, itself last:
 /// all of them when an operator asks, and those with a mostly unused file while the cluster is
 /// healthy. Snapshot files that were needed only for a transfer are removed too.
 ///
