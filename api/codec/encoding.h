@@ -10,10 +10,6 @@
 
 namespace conclave::api {
 
-/// Length of the valid UTF-8 sequence that `text` (not empty) begins with; 0 if it does not begin
-/// with one (RFC 3629: no overlong forms, no surrogates, nothing above U+10FFFF).
-std::size_t utf8_length(std::string_view text);
-
 /// The text without the byte order mark that Windows puts in front of UTF-8.
 std::string_view without_byte_order_mark(std::string_view text);
 

@@ -3,7 +3,7 @@
 #include <array>
 #include <cstdint>
 
-#include "api/codec/encoding.h"
+#include "base/core/utf8.h"
 
 namespace conclave::api {
 
@@ -21,13 +21,6 @@ constexpr std::array<bool, 128> is_plain = make_plain();
 bool plain(char c) {
   const auto byte = static_cast<unsigned char>(c);
   return byte < 0x80 && is_plain[byte];
-}
-
-/// Without a way out of the loop, so that many characters are looked at together.
-bool is_ascii(std::string_view text) {
-  unsigned char all = 0;
-  for (const char c : text) all |= static_cast<unsigned char>(c);
-  return all < 0x80;
 }
 
 void append_escaped(std::string& out, char c) {
@@ -96,23 +89,6 @@ void append_json_string(std::string& out, std::string_view text) {
     }
   }
   out.push_back('"');
-}
-
-std::string repair_utf8(std::string_view text) {
-  if (is_ascii(text)) return std::string(text);
-  std::string out;
-  out.reserve(text.size());
-  for (std::size_t at = 0; at < text.size();) {
-    const std::size_t size = utf8_length(text.substr(at));
-    if (size == 0) {
-      out.append("\xef\xbf\xbd");
-      ++at;
-    } else {
-      out.append(text.substr(at, size));
-      at += size;
-    }
-  }
-  return out;
 }
 
 }  // namespace conclave::api

@@ -14,6 +14,7 @@
 #include "api/codec/json_string.h"
 #include "api/codec/writer.h"
 #include "base/core/text.h"
+#include "base/core/utf8.h"
 
 namespace conclave::api {
 

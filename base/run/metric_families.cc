@@ -17,6 +17,7 @@ void set_gauges(Metrics& metrics, const std::string& name, std::string help,
   std::list<MetricSeries> all;
   std::set<std::vector<std::string>> seen;
   for (GaugeReading& reading : readings) {
+    repair_labels(reading.labels);
     std::vector<std::string> labels;
     for (const Label& label : reading.labels) labels.push_back(label.name + "=" + label.value);
     if (!seen.insert(std::move(labels)).second) continue;

@@ -13,6 +13,7 @@
 #include "api/model/prepared_query.h"
 #include "api/model/record.h"
 #include "base/core/text.h"
+#include "base/core/utf8.h"
 #include "cli/commands/command.h"
 #include "cli/offline/saved_state.h"
 #include "daemon/core/tables/consul_records.h"
@@ -28,8 +29,7 @@ namespace {
 /// not UTF-8, and everything if `is_binary`.
 api::JsonValue with_base64(const api::JsonValue& value, bool is_binary, bool is_key_entry) {
   if (const std::string* text = value.if_string()) {
-    return is_binary || api::repair_utf8(*text) != *text ? api::JsonValue(encode_base64(*text))
-                                                         : value;
+    return is_binary || repair_utf8(*text) != *text ? api::JsonValue(encode_base64(*text)) : value;
   }
   if (const auto* elements = value.if_array()) {
     api::JsonValue::Array array;

@@ -7,7 +7,6 @@
 #include <string>
 #include <utility>
 
-#include "api/codec/json_string.h"
 #include "base/core/printable.h"
 #include "daemon/core/store/damage.h"
 #include "daemon/core/tables/changes.h"
@@ -32,7 +31,6 @@ double in_seconds(Nanos duration) {
 }
 
 /// Makes a name that a user chose safe as the value of a label.
-std::string label_value(std::string_view name) { return api::repair_utf8(printable(name)); }
 
 }  // namespace
 
@@ -173,7 +171,7 @@ void ServerGauges::show_missed_periods() {
     if (gauge == nullptr) {
       gauge = &core_.metrics.gauge("conclave.once.missed_periods",
                                    "Consecutive periods without a successful run of the job",
-                                   {{"name", label_value(job.name)}});
+                                   {{"name", printable(job.name)}});
     }
     gauge->set(static_cast<double>(job.missed(now_ms)));
   }
@@ -219,7 +217,7 @@ void ActivityGauges::show_ages() {
   std::vector<GaugeReading> waits;
   waits.reserve(contended_.size());
   for (const LockCount& lock : contended_) {
-    waits.push_back({{{"name", label_value(lock.name)}}, in_seconds(now - lock.waits_since)});
+    waits.push_back({{{"name", printable(lock.name)}}, in_seconds(now - lock.waits_since)});
   }
   set_gauges(metrics_, "conclave.lock.contended.wait_seconds",
              "How long the oldest waiter of the fair lock has waited", std::move(waits));
@@ -227,7 +225,7 @@ void ActivityGauges::show_ages() {
   ages.reserve(queues_.size());
   for (const auto& [tasks, since] : queues_) {
     ages.push_back(
-        {{{"name", label_value(tasks.name)}}, tasks.ready > 0 ? in_seconds(now - since) : 0});
+        {{{"name", printable(tasks.name)}}, tasks.ready > 0 ? in_seconds(now - since) : 0});
   }
   set_gauges(metrics_, "conclave.queue.oldest_age_seconds",
              "Time since the queue's oldest ready task was enqueued", std::move(ages));
@@ -245,7 +243,7 @@ void ActivityGauges::show_locks(const LockCounts& locks) {
   std::vector<GaugeReading> waiters;
   waiters.reserve(contended_.size());
   for (const LockCount& lock : contended_) {
-    waiters.push_back(reading_of({{"name", label_value(lock.name)}}, lock.waiters));
+    waiters.push_back(reading_of({{"name", printable(lock.name)}}, lock.waiters));
   }
   set_gauges(metrics_, "conclave.lock.contended.waiters",
              "Waiters for each of the fair locks with the most waiters", std::move(waiters));
@@ -254,7 +252,7 @@ void ActivityGauges::show_locks(const LockCounts& locks) {
 void ActivityGauges::show_queues() {
   std::vector<GaugeReading> tasks;
   for (const auto& [queue, since] : queues_) {
-    const std::string name = label_value(queue.name);
+    const std::string name = printable(queue.name);
     for (const auto& [state, count] :
          {std::pair("ready", queue.ready), std::pair("taken", queue.taken),
           std::pair("delayed", queue.delayed), std::pair("behind", queue.behind),
@@ -270,7 +268,7 @@ void ActivityGauges::show_jobs(const std::vector<JobCount>& jobs) {
   std::vector<GaugeReading> running;
   std::vector<GaugeReading> succeeded;
   for (const JobCount& job : jobs) {
-    const std::vector<Label> labels = {{"name", label_value(job.name)}};
+    const std::vector<Label> labels = {{"name", printable(job.name)}};
     failed.push_back({labels, job.has_failed ? 1.0 : 0.0});
     running.push_back({labels, job.is_running ? 1.0 : 0.0});
     succeeded.push_back({labels, in_seconds(job.succeeded_at)});
@@ -286,7 +284,7 @@ void ActivityGauges::show_jobs(const std::vector<JobCount>& jobs) {
 void ActivityGauges::show_services(const std::vector<ServiceCount>& services) {
   std::vector<GaugeReading> instances;
   for (const ServiceCount& service : services) {
-    const std::string name = label_value(service.name);
+    const std::string name = printable(service.name);
     for (const auto& [status, count] :
          {std::pair("passing", service.passing), std::pair("warning", service.warning),
           std::pair("critical", service.critical)}) {

@@ -7,6 +7,7 @@
 #include "api/codec/json_string.h"
 #include "api/codec/json_value.h"
 #include "base/core/assert.h"
+#include "base/core/utf8.h"
 #include "tests/fuzz/input.h"
 
 namespace conclave::fuzz::json_target {
@@ -44,9 +45,9 @@ void check_string(std::string_view bytes) {
   const auto parsed = api::parse_json(quoted);
   CONCLAVE_ASSERT(parsed.has_value());
   CONCLAVE_ASSERT(parsed->if_string() != nullptr);
-  const std::string repaired = api::repair_utf8(bytes);
+  const std::string repaired = repair_utf8(bytes);
   CONCLAVE_ASSERT(*parsed->if_string() == repaired);
-  CONCLAVE_ASSERT(api::repair_utf8(repaired) == repaired);
+  CONCLAVE_ASSERT(repair_utf8(repaired) == repaired);
 }
 
 }  // namespace

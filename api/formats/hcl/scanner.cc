@@ -13,6 +13,7 @@
 #include "api/formats/hcl/number.h"
 #include "api/query/filter_literal.h"
 #include "base/core/text.h"
+#include "base/core/utf8.h"
 
 namespace conclave::api::hcl {
 namespace {

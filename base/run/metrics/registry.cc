@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "base/core/utf8.h"
 #include "base/run/metrics/process_usage.h"
 
 namespace conclave {
@@ -56,7 +57,12 @@ double MetricSeries::value() const {
   return sum;
 }
 
+void repair_labels(std::vector<Label>& labels) {
+  for (Label& label : labels) label.value = repair_utf8(label.value);
+}
+
 MetricSeries& RegisteredMetric::series_with(std::vector<Label> labels) {
+  repair_labels(labels);
   for (MetricSeries& candidate : series) {
     if (candidate.labels == labels) return candidate;
   }

@@ -31,6 +31,9 @@ struct MetricSeries {
   double value() const;
 };
 
+/// Prometheus drops a whole scrape if one label is not UTF-8, so every series passes through this.
+void repair_labels(std::vector<Label>& labels);
+
 struct RegisteredMetric {
   std::string help;
   MetricKind kind = MetricKind::counter;

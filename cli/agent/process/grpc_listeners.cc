@@ -3,7 +3,6 @@
 #include <chrono>
 #include <utility>
 
-#include "api/codec/json_string.h"
 #include "base/core/host_port.h"
 #include "base/run/log.h"
 #include "base/run/metric_families.h"
@@ -47,8 +46,7 @@ void GrpcListeners::open_missing() {
     const std::int64_t port = address.has_tls ? config_.ports.grpc_tls : config_.ports.grpc;
     const std::string place =
         address.host.starts_with("unix://") ? address.host : join_host_port(address.host, port);
-    unavailable.push_back(
-        {{{"address", api::repair_utf8(place)}, {"reason", std::move(*reason)}}, 1});
+    unavailable.push_back({{{"address", place}, {"reason", std::move(*reason)}}, 1});
   }
   set_gauges(metrics_, "conclave.grpc.unavailable",
              "1 for each configured address of the gRPC port that serves no client",

@@ -3,7 +3,6 @@
 #include <utility>
 #include <vector>
 
-#include "api/codec/json_string.h"
 #include "base/run/log.h"
 #include "base/run/metric_families.h"
 #include "base/run/metric_totals.h"
@@ -22,7 +21,7 @@ JobSpec node_metrics_job(const AgentConfig& config, Metrics& metrics,
   Counter& dropped =
       metrics.counter("conclave.log.dropped", "Log lines dropped because an output was blocked");
   const auto update = [&metrics, &exceeded, &dropped, cluster_id = std::move(cluster_id),
-                       datacenter = config.datacenter, node = api::repair_utf8(config.node_name),
+                       datacenter = config.datacenter, node = config.node_name,
                        role = config.server ? "server" : "agent"] {
     const std::string id = cluster_id();
     set_gauges(metrics, "conclave.node_info", "Always 1; the labels identify the node",
