@@ -197,7 +197,7 @@ Task<Result<Credentials>> from_file(Loop* loop, std::string region) {
   CONCLAVE_CO_TRY_ASSIGN(const auto profile, read_profile(chosen_profile()));
   auto found = co_await from_profile(loop, std::move(region), profile, 0);
   const bool is_chosen =
-      !variable("AWS_PROFILE").empty() || !variable("AWS_SHARED_CREDENTIALS_FILE").empty();
+      !named_profile().empty() || !variable("AWS_SHARED_CREDENTIALS_FILE").empty();
   if (!found || !found->access_key_id.empty() || !is_chosen || profile.is_configured)
     co_return found;
   co_return refuse(

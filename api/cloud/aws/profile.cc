@@ -2,6 +2,7 @@
 
 #include <ranges>
 
+#include "api/codec/encoding.h"
 #include "base/core/text.h"
 #include "base/run/environment.h"
 #include "base/run/file.h"
@@ -22,23 +23,45 @@ std::string_view profile_value(std::string_view text) {
   return is_quoted ? text.substr(1, text.size() - 2) : text;
 }
 
-/// Whether the file has the section. Not by an INI parser, which would refuse the nested settings
-/// that other profiles may have.
-bool read_section(std::string_view text, std::string_view section, Profile& profile) {
+/// Whether a section's title is `kind` and `name`, or only `name` if `kind` is "". After a kind,
+/// the name may be quoted.
+bool is_title(std::string_view title, std::string_view kind, std::string_view name) {
+  if (kind.empty()) return title == name;
+  const std::size_t blank = title.find_first_of(" \t");
+  return blank != title.npos && title.substr(0, blank) == kind &&
+         profile_value(title.substr(blank)) == name;
+}
+
+/// Returns whether the file has the section. A setting that is indented below an empty one is
+/// stored as "outer.inner". An INI parser would refuse such settings.
+bool read_section(std::string_view text, std::string_view kind, std::string_view section,
+                  Profile& profile) {
   bool is_inside = false;
   bool is_found = false;
-  for (const auto piece : std::views::split(text, '\n')) {
+  std::string outer;
+  std::size_t outer_indent = 0;
+  for (const auto piece : std::views::split(without_byte_order_mark(text), '\n')) {
     const std::string_view line = trim_spaces(std::string_view(piece));
-    if (line.starts_with('['))
-      is_inside = trim_spaces(line.substr(1, line.find(']') - 1)) == section;
-    is_found |= is_inside;
-    const std::size_t equals = line.find('=');
-    if (!is_inside || equals == line.npos) continue;
-    const std::string name = to_lower_ascii(trim_spaces(line.substr(0, equals)));
-    const std::string_view value = line.substr(equals + 1);
+    if (line.starts_with('[')) {
+      is_inside = is_title(trim_spaces(line.substr(1, line.find(']') - 1)), kind, section);
+      is_found |= is_inside;
+      outer.clear();
+      continue;
+    }
+    const std::size_t separator = line.find_first_of("=:");
+    if (!is_inside || separator == line.npos || line.find_first_of("#;") == 0) continue;
+    std::string name = to_lower_ascii(trim_spaces(line.substr(0, separator)));
+    const std::string_view value = trim_spaces(line.substr(separator + 1));
+    const std::size_t indent = std::string_view(piece).find_first_not_of(" \t");
+    if (!outer.empty() && indent > outer_indent) {
+      name.insert(0, outer + ".");
+    } else {
+      outer = value.empty() ? name : "";
+      outer_indent = indent;
+    }
     // Quotes in a command belong to the shell.
     profile.settings[name] =
-        name == "credential_process" ? trim_spaces(value) : profile_value(value);
+        name == "credential_process" ? value : profile_value(line.substr(separator + 1));
   }
   return is_found;
 }
@@ -60,8 +83,13 @@ std::string Profile::operator[](std::string_view setting) const {
   return found == settings.end() ? std::string() : found->second;
 }
 
-std::string chosen_profile() {
+std::string named_profile() {
   const std::string given = variable("AWS_PROFILE");
+  return given.empty() ? variable("AWS_DEFAULT_PROFILE") : given;
+}
+
+std::string chosen_profile() {
+  const std::string given = named_profile();
   return given.empty() ? "default" : given;
 }
 
@@ -69,18 +97,34 @@ Result<Profile> read_profile(const std::string& name) {
   Profile profile{name, shared_file("AWS_SHARED_CREDENTIALS_FILE", "credentials")};
   const std::string config =
       read_file(shared_file("AWS_CONFIG_FILE", "config"), profile_file_bytes_max).value_or("");
-  profile.is_configured = name == "default" && read_section(config, name, profile);
-  profile.is_configured |= read_section(config, "profile " + name, profile);
+  profile.is_configured = name == "default" && read_section(config, "", name, profile);
+  profile.is_configured |= read_section(config, "profile", name, profile);
+  read_section(config, "services", profile["services"], profile);
   const auto credentials = read_file(profile.credentials_path, profile_file_bytes_max);
   if (!credentials && !profile.is_configured && !variable("AWS_SHARED_CREDENTIALS_FILE").empty())
     return std::unexpected(credentials.error());
-  read_section(credentials.value_or(""), name, profile);
+  read_section(credentials.value_or(""), "", name, profile);
   return profile;
 }
 
 std::string configured_region() {
   const std::string given = variable("AWS_REGION");
   return given.empty() ? configured("AWS_DEFAULT_REGION", "region") : given;
+}
+
+std::string configured_endpoint(std::string_view service) {
+  if (equal_ignoring_case(
+          configured("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "ignore_configured_endpoint_urls"),
+          "true"))
+    return "";
+  std::string own = "AWS_ENDPOINT_URL_";
+  for (const char c : service) own += c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c;
+  const Profile profile = read_profile(chosen_profile()).value_or(Profile{});
+  for (const std::string& given : {variable(own), variable("AWS_ENDPOINT_URL"),
+                                   profile[std::string(service) + ".endpoint_url"]}) {
+    if (!given.empty()) return given;
+  }
+  return profile["endpoint_url"];
 }
 
 std::string configured_ca_file() { return configured("AWS_CA_BUNDLE", "ca_bundle"); }

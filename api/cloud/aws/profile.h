@@ -21,7 +21,9 @@ struct Profile {
   std::string operator[](std::string_view setting) const;
 };
 
-/// AWS_PROFILE, or "default".
+/// AWS_PROFILE or AWS_DEFAULT_PROFILE; "" = neither is set.
+std::string named_profile();
+/// The named profile, or "default".
 std::string chosen_profile();
 /// The credentials file takes precedence. A missing file counts as empty, unless
 /// AWS_SHARED_CREDENTIALS_FILE names it.
@@ -29,6 +31,9 @@ Result<Profile> read_profile(const std::string& name);
 
 /// AWS_REGION, AWS_DEFAULT_REGION, or that of the chosen profile; "" = none.
 std::string configured_region();
+/// AWS_ENDPOINT_URL_<SERVICE>, AWS_ENDPOINT_URL, or the chosen profile's endpoint; "" = none.
+/// `service` is in lower case.
+std::string configured_endpoint(std::string_view service);
 /// AWS_CA_BUNDLE, or that of the chosen profile; "" = the system's CAs.
 std::string configured_ca_file();
 /// AWS_USE_DUALSTACK_ENDPOINT, or the chosen profile, asks for endpoints with IPv6.

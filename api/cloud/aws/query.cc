@@ -7,18 +7,14 @@
 #include "api/cloud/aws/retry.h"
 #include "api/http/target.h"
 #include "base/run/clock.h"
-#include "base/run/environment.h"
 
 namespace conclave::api::aws {
 namespace {
 
 std::string endpoint_of(const Query& query) {
   const auto& [service, region] = query.scope;
-  std::string own = "AWS_ENDPOINT_URL_";
-  for (const char c : service) own += c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c;
-  for (const std::string& given : {query.endpoint, variable(own), variable("AWS_ENDPOINT_URL")}) {
-    if (!given.empty()) return given.contains("://") ? given : "https://" + given;
-  }
+  const std::string given = query.endpoint.empty() ? configured_endpoint(service) : query.endpoint;
+  if (!given.empty()) return given.contains("://") ? given : "https://" + given;
   if (uses_dual_stack() && !region.starts_with("cn-"))
     return fmt::format("https://{}.{}.api.aws", service, region);
   return fmt::format("https://{}.{}.amazonaws.com{}", service, region,

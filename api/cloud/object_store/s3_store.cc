@@ -8,7 +8,6 @@
 #include "api/cloud/aws/profile.h"
 #include "api/cloud/object_store/s3_response.h"
 #include "api/http/target.h"
-#include "base/run/environment.h"
 
 namespace conclave::api {
 namespace {
@@ -166,17 +165,18 @@ Result<std::unique_ptr<ObjectStore>> open_s3_store(S3Destination destination,
   if (credentials.access_key_id.empty() != credentials.secret_access_key.empty()) {
     return refuse("credentials for S3 need both an access key ID and a secret access key");
   }
-  for (const char* name : {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}) {
-    if (!destination.endpoint.empty() || variable(name).empty()) continue;
-    const auto endpoint = parse_endpoint(variable(name));
-    if (!endpoint) return fail(name, endpoint.error());
+  if (const auto url = aws::configured_endpoint("s3");
+      destination.endpoint.empty() && !url.empty()) {
+    const auto endpoint = parse_endpoint(url);
+    if (!endpoint)
+      return fail("AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL or the profile's endpoint_url",
+                  endpoint.error());
     destination.endpoint = *endpoint;
   }
-  for (const char* name : {"AWS_REGION", "AWS_DEFAULT_REGION"}) {
-    if (!destination.region.empty() || variable(name).empty()) continue;
-    destination.region = variable(name);
-    if (const auto valid = check_region(destination.region); !valid)
-      return fail(name, valid.error());
+  if (const auto region = aws::configured_region(); destination.region.empty() && !region.empty()) {
+    if (const auto valid = check_region(region); !valid)
+      return fail("AWS_REGION, AWS_DEFAULT_REGION or the profile's region", valid.error());
+    destination.region = region;
   }
   if (destination.region.empty() && !destination.endpoint.empty()) destination.region = "us-east-1";
   if (destination.ca_file.empty()) destination.ca_file = aws::configured_ca_file();

@@ -49,6 +49,7 @@ class S3StoreTest : public testing::Test {
                              "AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_PROFILE"}) {
       ::unsetenv(name);
     }
+    ::setenv("AWS_CONFIG_FILE", "/dev/null", 1);
     ::setenv("AWS_SHARED_CREDENTIALS_FILE", credentials_file_.c_str(), 1);
   }
   ~S3StoreTest() override { ::unlink(credentials_file_.c_str()); }
