@@ -1,6 +1,7 @@
 #include "base/run/sharing/resource_limits.h"
 
 #include <sched.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -46,9 +47,11 @@ std::istringstream words_in(const std::string& first, const std::string& second)
 std::int64_t memory_limit(std::string_view root) {
   std::int64_t limit = ::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE);
   for (const std::string& group : cgroup_directories(root, "memory")) {
-    std::int64_t bytes = 0;
-    words_in(group + "/memory.max", group + "/memory.limit_in_bytes") >> bytes;
-    if (bytes > 0) limit = std::min(limit, bytes);
+    for (const char* file : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
+      std::int64_t bytes = 0;
+      std::istringstream(read_file(group + file).value_or("")) >> bytes;
+      if (bytes > 0) limit = std::min(limit, bytes);
+    }
   }
   return limit;
 }
@@ -71,6 +74,15 @@ std::int64_t cores_by_affinity() {
   // The call fails on a host with more cores than the set has room for.
   if (::sched_getaffinity(0, sizeof allowed, &allowed) != 0) return ::sysconf(_SC_NPROCESSORS_ONLN);
   return CPU_COUNT(&allowed);
+}
+
+Pool descriptor_pool() {
+  rlimit files{};
+  ::getrlimit(RLIMIT_NOFILE, &files);
+  const rlim_t own = std::min<rlim_t>({files.rlim_cur / 4 + 100, files.rlim_cur * 3 / 4, 1024});
+  return {.name = "file descriptors for clients",
+          .size = (files.rlim_cur - own) / 5 * 4,
+          .setting = "the open file limit"};
 }
 
 }  // namespace conclave

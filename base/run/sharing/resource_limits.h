@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "base/run/sharing/pool.h"
+
 namespace conclave {
 
 /// The lowest of the host's memory and the limits of this process's cgroups, in bytes.
@@ -15,5 +17,9 @@ std::int64_t memory_limit(std::string_view root = "");
 std::int64_t core_limit(std::int64_t cores, std::string_view root = "");
 /// The cores that the scheduler may run this process on.
 std::int64_t cores_by_affinity();
+
+/// The descriptors for clients' connections and for probes. Even with its reserve, the pool stays
+/// below the point at which listeners pause (base/net/acceptor.h).
+Pool descriptor_pool();
 
 }  // namespace conclave

@@ -27,6 +27,8 @@ TEST_F(Cgroups, the_memory_limit_is_the_lowest_of_the_group_and_its_parents) {
   put("sys/fs/cgroup/system.slice/conclave.service/memory.max", "max\n");
   put("sys/fs/cgroup/system.slice/memory.max", "268435456\n");
   EXPECT_EQ(memory_limit(root), 256 << 20);
+  put("sys/fs/cgroup/system.slice/conclave.service/memory.high", "209715200\n");
+  EXPECT_EQ(memory_limit(root), 200 << 20);
   put("proc/self/cgroup", "5:cpu:/docker/1\n4:memory:/docker/1\n");
   put("sys/fs/cgroup/memory/memory.limit_in_bytes", "134217728\n");
   EXPECT_EQ(memory_limit(root), 128 << 20);

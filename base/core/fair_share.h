@@ -1,0 +1,29 @@
+#pragma once
+
+/// The arithmetic of a pool that clients share. A full pool has a reserve of a quarter of its size,
+/// so that a newcomer finds room even if the largest holder has nothing that it can give up.
+
+#include <algorithm>
+#include <cstddef>
+
+namespace conclave {
+
+struct PoolShare {
+  std::size_t size = 0;  ///< 0 = no limit.
+  std::size_t used = 0;
+  std::size_t largest = 0;  ///< The most that one client holds.
+
+  constexpr std::size_t reserve() const { return std::max<std::size_t>(size / 4, 4); }
+  constexpr bool is_full() const { return size != 0 && used >= size; }
+  constexpr bool is_large(std::size_t held) const { return 2 * held >= largest; }
+  /// Whether a client that holds `held` may have one more, although no other gives anything up.
+  constexpr bool has_room_for(std::size_t held) const {
+    return !is_full() || (!is_large(held) && used < size + reserve());
+  }
+  /// Whether the pool is three quarters full, and one client holds half of its size.
+  constexpr bool is_crowded() const {
+    return size != 0 && 4 * used >= 3 * size && 2 * largest >= size;
+  }
+};
+
+}  // namespace conclave

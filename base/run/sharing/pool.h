@@ -1,0 +1,102 @@
+#pragma once
+
+/// The one limit for all that clients can hold by number: connections, descriptors, calls to a
+/// server, streams, watches and probes. Each takes a slot of a pool. When the pool is full, the
+/// clients that hold the most pay for a newcomer:
+///
+///   1. An idle slot of a large holder is evicted.
+///   2. Otherwise a waiting slot of a large holder is evicted, if that client holds more than the
+///      newcomer's client then will.
+///   3. Otherwise the newcomer uses the reserve if its client holds little (fair_share.h).
+///   4. Otherwise it is refused.
+///
+/// A pinned slot is never evicted. Any thread: all pools of the process share one mutex.
+
+#include <atomic>
+#include <boost/intrusive/list_hook.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/core/duration.h"
+#include "base/core/fair_share.h"
+#include "base/run/loop.h"
+
+namespace conclave {
+
+/// Describes a pool, which exists while a slot of it is held. Name and scope identify it.
+struct Pool {
+  std::string_view name;   ///< A literal that says what a slot is, such as "connections".
+  std::size_t size = 0;    ///< 0 = no limit.
+  std::string scope = {};  ///< The address, agent or thread that the pool is for; "" = the process.
+  std::string_view setting = {};  ///< A literal that names what sets the size; "" = it is fixed.
+
+  /// The name and the scope, as in "connections of 10.0.0.7".
+  std::string title() const;
+};
+
+/// The connection, call or watch that occupies one or more slots.
+struct Occupant {
+  /// It holds a lock, or does work that must not be broken off.
+  static constexpr Nanos pinned = Nanos::max();
+  /// It waits for something that its client can ask for again.
+  static constexpr Nanos waiting = pinned - Nanos(1);
+
+  Occupant(Executor its_loop, std::function<void()> on_eviction)
+      : loop(std::move(its_loop)), evict(std::move(on_eviction)) {}
+
+  const Executor loop;
+  /// It is posted to the loop after a slot was evicted, and runs if this object still exists.
+  std::function<void()> evict;
+  /// The boot time from which it is idle, or one of the constants. Until then it counts as waiting.
+  std::atomic<Nanos> idle_at = waiting;
+};
+
+enum class SlotClaim : std::uint8_t {
+  anonymous,  ///< The client is not known yet, and may be the largest holder: rule 2 is skipped.
+  ordinary,
+  urgent,  ///< It may use half of the reserve, however much its client holds.
+  owed,    ///< It continues what was admitted earlier, so it neither evicts nor is refused.
+};
+
+class PoolSlot : public boost::intrusive::list_base_hook<> {
+ public:
+  /// Without an occupant, the slot is pinned.
+  explicit PoolSlot(std::shared_ptr<Occupant> occupant = nullptr)
+      : occupant_(std::move(occupant)) {}
+  ~PoolSlot() { release(); }
+  PoolSlot(const PoolSlot&) = delete;
+  PoolSlot& operator=(const PoolSlot&) = delete;
+
+  /// Gives up the present slot for one of `pool`. Returns false, and changes nothing, if it is
+  /// refused.
+  bool take(const Pool& pool, std::string_view client, SlotClaim claim = SlotClaim::ordinary);
+  /// Lets another client claim the slot, which is lost if that is refused.
+  void pass_to(std::string_view client, SlotClaim claim);
+  void release();
+  bool is_held() const { return holder_.load() != nullptr; }
+
+ private:
+  friend class PoolTable;
+  struct Holder;
+
+  const std::shared_ptr<Occupant> occupant_;
+  std::atomic<Holder*> holder_ = nullptr;  ///< It changes only under the mutex.
+};
+
+struct PoolUsage {
+  Pool pool;
+  PoolShare share;
+  std::string largest_holder;
+};
+/// Returns the pools for which PoolShare::is_crowded() holds.
+std::vector<PoolUsage> crowded_pools();
+/// The number of evictions since the process started.
+std::uint64_t evicted_slots();
+
+}  // namespace conclave
