@@ -59,5 +59,7 @@ inline constexpr std::uint64_t kerberos_level = 9;
 inline constexpr std::uint64_t atomic_steps_level = 10;
 /// From this level on, servers can tell two leaders of one term apart.
 inline constexpr std::uint64_t log_identity_level = 10;
+/// From this level on, a job of `once` names the client that created it.
+inline constexpr std::uint64_t job_owner_level = 10;
 
 }  // namespace conclave::daemon

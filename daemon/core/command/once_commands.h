@@ -19,6 +19,7 @@ struct BeginRun {
   static constexpr std::uint32_t record_tag = 31;
   static constexpr CommandMetrics metrics = {};
   std::uint64_t feature_level() const {
+    if (!client.empty()) return job_owner_level;
     return !unit.empty() || !label.empty() ? calendar_jobs_level : release_0_3_level;
   }
   static constexpr SpaceClass space_class() { return SpaceClass::reserved; }
@@ -37,6 +38,7 @@ struct BeginRun {
   std::string zone = {};
   std::uint64_t end_ms = 0;       ///< Unix time at which the period ends.
   std::uint64_t next_end_ms = 0;  ///< Unix time at which the following period ends.
+  std::string client = {};        ///< It owns the job if that is new; "" below job_owner_level.
 
   friend bool operator==(const BeginRun&, const BeginRun&) = default;
   static constexpr auto fields() {
@@ -51,7 +53,8 @@ struct BeginRun {
                            field(8, "Unit", &BeginRun::unit),
                            field(9, "Zone", &BeginRun::zone),
                            field(10, "End", &BeginRun::end_ms),
-                           field(11, "NextEnd", &BeginRun::next_end_ms)};
+                           field(11, "NextEnd", &BeginRun::next_end_ms),
+                           field(12, "Client", &BeginRun::client)};
   }
 };
 

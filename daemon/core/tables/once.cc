@@ -20,6 +20,19 @@ void visit_once_jobs(const ReadRows& rows, FunctionRef<bool(const OnceRow&)> vis
   visit_rows<OnceRow>(rows, table_key(Table::once_jobs), visit);
 }
 
+JobOwners count_job_owners(const ReadRows& rows) {
+  JobOwners owners;
+  visit_once_jobs(rows, [&](const OnceRow& job) {
+    ++owners.share.used;
+    if (++owners.jobs[job.client] > owners.share.largest) {
+      ++owners.share.largest;
+      owners.largest = job.client;
+    }
+    return true;
+  });
+  return owners;
+}
+
 std::string_view state_of(const ReadRows& rows, const OnceRow& job, const RunRow& run) {
   using namespace api::run_states;
   if (run.exit_code) return *run.exit_code == 0 ? succeeded : failed;

@@ -3,6 +3,7 @@
 /// The table of jobs that run once in each period. daemon/core/state/locks/once.h has their rules.
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,6 +12,7 @@
 #include "api/model/field.h"
 #include "api/model/once.h"
 #include "base/core/duration.h"
+#include "base/core/fair_share.h"
 #include "daemon/core/store/rows.h"
 
 namespace conclave::daemon {
@@ -49,6 +51,7 @@ struct OnceRow {
   std::string unit = {};     ///< The latest run's calendar unit; "" = periods of equal length.
   std::string zone = {};
   std::uint64_t due_end_ms = 0;  ///< When the calendar period that begins at `due_ms` ends, or 0.
+  std::string client = {};       ///< The client that created the job; "" = unknown.
 
   /// The number of consecutive periods without a successful run that have ended by `now_ms`.
   /// Calendar periods after the first missed one are counted by their mean length.
@@ -61,10 +64,10 @@ struct OnceRow {
   static constexpr auto fields() {
     using api::field;
     return api::FieldTable{
-        field(1, "Name", &OnceRow::name),        field(2, "Per", &OnceRow::per_ms),
-        field(3, "Due", &OnceRow::due_ms),       field(4, "Runs", &OnceRow::runs),
-        field(5, "Unit", &OnceRow::unit),        field(6, "Zone", &OnceRow::zone),
-        field(7, "DueEnd", &OnceRow::due_end_ms)};
+        field(1, "Name", &OnceRow::name),         field(2, "Per", &OnceRow::per_ms),
+        field(3, "Due", &OnceRow::due_ms),        field(4, "Runs", &OnceRow::runs),
+        field(5, "Unit", &OnceRow::unit),         field(6, "Zone", &OnceRow::zone),
+        field(7, "DueEnd", &OnceRow::due_end_ms), field(8, "Client", &OnceRow::client)};
   }
 };
 
@@ -72,6 +75,17 @@ std::string once_key(std::string_view job);
 std::optional<OnceRow> find_once_job(const ReadRows& rows, std::string_view job);
 /// Visits all jobs in name order. Very long names may be out of order.
 void visit_once_jobs(const ReadRows& rows, FunctionRef<bool(const OnceRow&)> visit);
+
+/// The size of the pool of jobs. It is limited because each job adds a metric time series. No job
+/// is evicted, because it could then run twice in a period.
+inline constexpr std::size_t once_jobs_max = 1000;
+struct JobOwners {
+  PoolShare share{once_jobs_max};
+  std::map<std::string, std::size_t> jobs;  ///< By client.
+  std::string largest;
+};
+JobOwners count_job_owners(const ReadRows& rows);
+
 /// One of api::run_states.
 std::string_view state_of(const ReadRows& rows, const OnceRow& job, const RunRow& run);
 

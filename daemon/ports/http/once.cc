@@ -13,6 +13,7 @@
 #include "base/core/text.h"
 #include "base/core/utc.h"
 #include "base/run/period.h"
+#include "base/run/sharing/client_account.h"
 #include "daemon/core/request/cluster_state.h"
 #include "daemon/core/state/locks/lock.h"
 #include "daemon/core/state/locks/once.h"
@@ -174,7 +175,9 @@ Task<api::Response> once::begin(ServerContext* context, Requester requester, api
   auto run = parse_run(request, requester, name, context->clock.wall_now());
   if (!run) co_return api::error_response(run.error());
   // `conclave once` always sends a label, which must not end the possibility of a downgrade.
-  if (current_feature_level(*context) < calendar_jobs_level) run->label.clear();
+  const std::uint64_t level = current_feature_level(*context);
+  if (level < calendar_jobs_level) run->label.clear();
+  if (level >= job_owner_level) run->client = requester.flow.account->name;
   auto command = make_command(request, std::move(*run));
   if (!command) co_return api::error_response(command.error());
   const auto outcome = co_await commit(context, &requester, std::move(*command));

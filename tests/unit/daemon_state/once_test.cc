@@ -53,6 +53,19 @@ TEST_F(MonthlyJob, different_time_zone_data_does_not_run_a_month_twice) {
   EXPECT_TRUE(perform(march, april, may, 0, true));
 }
 
+using JobNames = Machine;
+
+TEST_F(JobNames, that_one_client_has_used_up_leave_room_for_another) {
+  const auto create = [this](const std::string& job, const char* client) {
+    return run(BeginRun{.job = job, .per_ms = day, .host = "h", .ttl_ms = day, .client = client})
+        .done;
+  };
+  for (std::size_t i = 0; i < once_jobs_max; ++i) ASSERT_TRUE(create(std::to_string(i), "leak"));
+  EXPECT_FALSE(create("more", "leak"));
+  EXPECT_FALSE(create("more", "")) << "a log from before level 10 must replay unchanged";
+  EXPECT_TRUE(create("more", "other"));
+}
+
 TEST(OnceLevel, only_calendar_periods_and_labels_need_level_9) {
   EXPECT_EQ(feature_level_of(CommandBody(BeginRun{.job = "a"})), release_0_3_level);
   EXPECT_EQ(feature_level_of(CommandBody(BeginRun{.unit = "day"})), calendar_jobs_level);

@@ -21,11 +21,13 @@ void touch_job(Step& step, const std::string& name) {
   step.touch(TopicKind::lock, name);
 }
 
-bool has_room_for_job(const ReadRows& rows) {
+bool has_room_for_job(const ReadRows& rows, const std::string& client) {
   std::size_t count = 0;
   rows.scan_prefix(table_key(Table::once_jobs),
                    [&](std::string_view, std::string_view) { return ++count < once_jobs_max; });
-  return count < once_jobs_max;
+  if (count < once_jobs_max) return true;
+  JobOwners owners = count_job_owners(rows);
+  return !client.empty() && owners.share.has_room_for(owners.jobs[client]);
 }
 
 /// Compares the period of the job's last run with the command's. Bounds of one calendar period can
@@ -58,8 +60,11 @@ Outcome begin_run(Step& step, const BeginRun& command) {
   if (job) {
     const std::string_view state = run_in_the_way(step.rows(), *job, command);
     if (!state.empty()) return {.created = std::string(state)};
-  } else if (has_room_for_job(step.rows())) {
-    job = OnceRow{.name = command.job, .due_ms = command.period_ms, .due_end_ms = command.end_ms};
+  } else if (has_room_for_job(step.rows(), command.client)) {
+    job = OnceRow{.name = command.job,
+                  .due_ms = command.period_ms,
+                  .due_end_ms = command.end_ms,
+                  .client = command.client};
   } else {
     return {.error = "There are " + std::to_string(once_jobs_max) +
                      " jobs already: remove unused ones with `conclave once -forget NAME`"};

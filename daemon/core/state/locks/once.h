@@ -17,8 +17,6 @@
 
 namespace conclave::daemon {
 
-/// Maximum number of jobs. Limited because each job adds a metric time series.
-inline constexpr std::size_t once_jobs_max = 1000;
 /// Number of runs retained per job.
 inline constexpr std::size_t once_runs_max = 20;
 inline constexpr std::size_t once_host_bytes_max = 256;
