@@ -26,7 +26,7 @@ void DefaultToken::give_to(api::Request& request) const {
   if (!secret.empty()) request.headers.push_back({"x-consul-token", std::move(secret)});
 }
 
-Task<api::Response> DefaultToken::handle(api::Request request) {
+Task<api::Response> DefaultToken::handle(api::Request&& request) {
   std::erase_if(request.headers, is_internal_header);
   if (is_for(request)) give_to(request);
   return next_.handle(std::move(request));

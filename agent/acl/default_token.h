@@ -17,7 +17,7 @@ class DefaultToken final : public api::HttpServer::Handler {
   DefaultToken(const OwnTokens& tokens, api::HttpServer::Handler& next)
       : tokens_(tokens), next_(next) {}
 
-  Task<api::Response> handle(api::Request request) override;
+  Task<api::Response> handle(api::Request&& request) override;
   std::uint64_t body_limit(const api::Request& head) const override {
     return next_.body_limit(head);
   }

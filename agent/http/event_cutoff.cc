@@ -67,7 +67,7 @@ Task<JobResult> EventCutoff::establish_at_start() {
   co_return failure ? cutoff_retry_interval : when_woken;
 }
 
-Task<api::Response> RecentEvents::handle(api::Request request) {
+Task<api::Response> RecentEvents::handle(api::Request&& request) {
   if (!cutoff_.concerns(request)) return next_.handle(std::move(request));
   const bool is_wanted = applies_ == Applies::by_default || request.has_parameter("recent");
   if (request.path == event_list_path && (!is_wanted || request.has_parameter("after"))) {

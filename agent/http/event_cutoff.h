@@ -55,7 +55,7 @@ class RecentEvents final : public api::HttpServer::Handler {
   RecentEvents(EventCutoff& cutoff, Applies applies, api::HttpServer::Handler& next)
       : cutoff_(cutoff), applies_(applies), next_(next) {}
 
-  Task<api::Response> handle(api::Request request) override;
+  Task<api::Response> handle(api::Request&& request) override;
   std::uint64_t body_limit(const api::Request& head) const override {
     return next_.body_limit(head);
   }

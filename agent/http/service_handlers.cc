@@ -1,5 +1,6 @@
 // /v1/agent/service*, /v1/agent/services: registration and reads.
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -115,7 +116,11 @@ Task<api::Response> read_service(AgentContext* context, CallerRequest request, s
       response.set_header("X-Consul-ContentHash", service.content_hash);
       co_return response;
     }
-    const Result<void> waited = co_await registry.await_change(&request, std::move(row), left);
+    // This wait is not parked, so it must notice by itself that its client has gone.
+    constexpr Nanos client_poll_interval = std::chrono::seconds(3);
+    Result<void> waited = co_await registry.await_change(&request, std::move(row),
+                                                         std::min(left, client_poll_interval));
+    if (waited) waited = request.cancellation.check(context->clock.boot_now());
     if (!waited) co_return api::error_response(waited.error());
   }
 }

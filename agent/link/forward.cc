@@ -12,11 +12,15 @@
 #include "api/http/body_stream.h"
 #include "api/http/reason_header.h"
 #include "api/model/agent_catalog.h"
+#include "api/rest/open_requests.h"
 #include "api/rest/routes.h"
 #include "api/rpc/forwarded.h"
 #include "api/rpc/repeat.h"
+#include "base/core/thresholds.h"
 #include "base/run/metrics.h"
 #include "base/run/run_on.h"
+#include "base/run/sharing/client_account.h"
+#include "base/run/sharing/client_connection.h"
 
 namespace conclave::agent {
 namespace {
@@ -41,6 +45,30 @@ class UnderWay {
  private:
   const std::shared_ptr<std::size_t> count_;
   Gauge& gauge_;
+};
+
+/// About what the agent keeps for an open call, besides the copies of its request.
+constexpr std::size_t open_call_bytes = 6 << 10;
+
+/// A client's call, from its request to the end of its response.
+struct ClientCall {
+  explicit ClientCall(Loop& main)
+      : occupant(std::make_shared<Occupant>(main.executor(), [this] { evict(); })) {}
+
+  void evict() const {
+    if (const auto connection = waiter.lock()) return connection->evict();
+    if (occupant->idle_at.load() == Occupant::pinned) return;
+    if (body != nullptr) return body->client_gone();
+    std::shared_ptr(cancel)->cancel();
+  }
+
+  const std::shared_ptr<Occupant> occupant;
+  PoolSlot slot{occupant};
+  HeldMemory memory;
+  std::shared_ptr<api::CallCancel> cancel;
+  /// A waiter is evicted by closing its connection, which takes it out of its line.
+  std::weak_ptr<ClientConnection> waiter;
+  api::BodyStream* body = nullptr;  ///< It owns this object.
 };
 
 api::Response text_response(int status, std::string text) {
@@ -80,12 +108,50 @@ Task<api::Response> Link::call(api::Request request) {
 }
 
 Task<api::Response> Link::forward_whole(api::Request request) {
-  co_return co_await api::whole_response(co_await forward(std::move(request), nullptr));
+  co_return co_await api::whole_response(co_await call_until(std::move(request), nullptr));
 }
 
 Task<api::Response> Link::call_until(api::Request request,
                                      std::shared_ptr<api::CallCancel> cancel) {
-  return forward(std::move(request), std::move(cancel));
+  const bool is_exempt = request.flow.account == nullptr ||
+                         api::route_of(request).route_class == api::RouteClass::renewal;
+  if (is_exempt) return forward(std::move(request), std::move(cancel));
+  return forward_for_client(std::move(request), std::move(cancel));
+}
+
+/// Short calls have a pool of their own, so that a client can read and write although it leaks.
+Task<api::Response> Link::forward_for_client(api::Request request,
+                                             std::shared_ptr<api::CallCancel> cancel) {
+  const api::RouteRow& row = api::route_of(request);
+  const bool stays_open = api::may_stay_open(request, row);
+  const Pool pool =
+      stays_open ? api::open_calls_pool() : Pool{"forwarded requests", thresholds.rpc_calls};
+  const auto refusal = [&pool] {
+    return text_response(
+        429, fmt::format("this client holds too many of this agent's {} {}", pool.size, pool.name));
+  };
+  const auto call = std::make_shared<ClientCall>(main_);
+  const SlotClaim claim = api::claim_of(row);
+  const bool is_watch = stays_open && claim == SlotClaim::ordinary;
+  const bool is_waiter = stays_open && !is_watch && request.connection != nullptr &&
+                         request.header(api::lease_header).empty();
+  if (is_waiter) call->waiter = request.connection;
+  if (!is_watch && !is_waiter) call->occupant->idle_at = Occupant::pinned;
+  if (!call->slot.take(pool, request.flow.account->name, claim)) co_return refusal();
+  call->memory = HeldMemory(request.flow.account, MemoryUse::input,
+                            open_call_bytes + 4 * request.target.size());
+  call->cancel = cancel != nullptr ? std::move(cancel) : std::make_shared<api::CallCancel>();
+
+  // Only an endless body can be broken off: its reader then asks for a new slot.
+  const bool is_resumable = row.has(api::Trait::endless) && !request.has_parameter("once");
+  api::Response response = co_await forward(std::move(request), call->cancel);
+  if (is_watch && !call->slot.is_held()) co_return refusal();
+  if (const auto* body = std::get_if<std::unique_ptr<api::BodyStream>>(&response.body)) {
+    if (!is_resumable) call->occupant->idle_at = Occupant::pinned;
+    call->body = body->get();
+    call->body->reservations.push_back(call);
+  }
+  co_return response;
 }
 
 std::string Link::why_no_server() const {
@@ -114,10 +180,6 @@ Task<Result<api::Response>> Link::ask(std::string server, std::string body, Nano
 }
 
 Task<api::Response> Link::forward(api::Request request, std::shared_ptr<api::CallCancel> cancel) {
-  if (*requests_ >= options_.requests_max) {
-    co_return text_response(
-        429, fmt::format("this agent already has {} requests in flight to servers", *requests_));
-  }
   const UnderWay counted(requests_, under_way_);
   request.headers.push_back({std::string(api::takes_body_header), "1"});
   if (translates_) request.set_header(api::translate_header, "1");

@@ -143,7 +143,8 @@ Task<void> Link::renew() {
   const StallDetector stall_detector(*this, address);
   auto standing = co_await calls_.renew(address);
   if (!standing) {
-    lose(standing.error().message);
+    // Too many calls say nothing about the server. The next renewal is early enough.
+    if (standing.error().code != ErrorCode::too_many) lose(standing.error().message);
     co_return;
   }
   note_renewal(*standing);

@@ -68,8 +68,6 @@ struct LinkOptions {
   Nanos rebalance_min{std::chrono::minutes(2)};
   Nanos rebalance_max{std::chrono::minutes(3)};
   api::WaitLimits waits;
-  /// Requests under way at once; 429 beyond.
-  std::size_t requests_max = 8'192;
 };
 
 class Link final : public api::Upstream {
@@ -92,7 +90,8 @@ class Link final : public api::Upstream {
 
   /// Any loop; resumes there.
   Task<api::Response> call(api::Request request) override;
-  /// For callers that may give up, and that accept a stream as the body. Main.
+  /// For callers that may give up, and that accept a stream as the body. A client's request needs a
+  /// slot of a pool, and gets 429 if that is refused or evicted. Main.
   Task<api::Response> call_until(api::Request request, std::shared_ptr<api::CallCancel> cancel);
 
   /// Asks for WAN addresses in results from other datacenters.
@@ -144,6 +143,8 @@ class Link final : public api::Upstream {
   Nanos::rep stretch() const;
   Nanos patience() const { return options_.patience * stretch(); }
   Task<api::Response> forward(api::Request request, std::shared_ptr<api::CallCancel> cancel);
+  Task<api::Response> forward_for_client(api::Request request,
+                                         std::shared_ptr<api::CallCancel> cancel);
   Task<api::Response> forward_whole(api::Request request);
   struct Waiting {
     bool moves = false;   ///< May be repeated at another server.

@@ -92,14 +92,6 @@ SharedQueries::SharedQueries(Loop& main, Link& link, Metrics& metrics)
 
 api::Response SharedQueries::park(api::Request request) {
   api::Response response;
-  if (state_->queries.size() >= queries_max &&
-      !state_->queries.contains(shared_identity(request))) {
-    response.status = 429;
-    response.content_type = "text/plain; charset=utf-8";
-    response.body = "this agent already has " + std::to_string(queries_max) +
-                    " different blocking queries in flight to servers";
-    return response;
-  }
   response.parked = std::make_unique<Waiting>(state_, std::move(request));
   return response;
 }

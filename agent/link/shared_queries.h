@@ -26,10 +26,6 @@ class SharedQueries {
   /// A parked response, to be completed when the server answers.
   api::Response park(api::Request request);
 
-  /// Different queries at a time; 429 beyond. It is below RpcOptions::calls_max, so that the
-  /// connection to the server always has room for other requests.
-  static constexpr std::size_t queries_max = 4'000;
-
  private:
   struct Query;
   struct State;

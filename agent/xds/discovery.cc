@@ -15,6 +15,7 @@
 #include "base/run/clock.h"
 #include "base/run/log.h"
 #include "base/run/random.h"
+#include "base/run/sharing/memory_budget.h"
 #include "base/run/sharing/scheduler.h"
 
 namespace conclave::xds {
@@ -169,13 +170,7 @@ void Discovery::note_limit(const api::Request& request, std::string_view message
 }
 
 Task<api::GrpcStatus> Discovery::serve(api::GrpcCall* call) {
-  api::GrpcStatus status;
-  if (streams_.value() < static_cast<double>(limits_.streams_max)) {
-    status = co_await run(call);
-  } else {
-    status = {api::GrpcCode::resource_exhausted,
-              fmt::format("there are already {} xDS streams here", limits_.streams_max)};
-  }
+  const api::GrpcStatus status = co_await run(call);
   if (status.code == api::GrpcCode::resource_exhausted)
     note_limit(call->exchange().request, status.message);
   co_return status;
@@ -188,7 +183,8 @@ Task<api::GrpcStatus> Discovery::run(api::GrpcCall* call) {
   GaugeShare counted(streams_);
   counted.set(true);
   Scheduler& scheduler = Scheduler::of(loop_.executor());
-  const Flow flow = exchange.request.connection->flow();
+  Flow& flow = exchange.request.flow = exchange.request.connection->flow();
+  PoolSlot slot(std::make_shared<Occupant>(loop_.executor(), [&exchange] { exchange.wake(); }));
   std::optional<Session> session;
   // Returns whether there may be more to do. Its locals stay out of the coroutine's lasting frame.
   const auto step = [&]() -> api::GrpcResult<bool> {
@@ -199,9 +195,18 @@ Task<api::GrpcStatus> Discovery::run(api::GrpcCall* call) {
       auto client = api::xds::client_of(request->node);
       if (!client) return std::unexpected(client.error());
       if (const auto token = api::token_of(exchange.request); !token.empty()) client->token = token;
+      flow = watches_->identify(exchange.request, client->token);
+      if (const auto room = MemoryBudget::of_process().check_room(*flow.account); !room)
+        return api::fail_call(api::GrpcCode::resource_exhausted, room.error().message);
+      slot.take({"xDS streams", limits_.streams_max, loop_.name()}, flow.account->name);
       session.emplace(*this, *call, std::move(*client));
     }
     if (!session) return false;
+    if (!slot.is_held()) {
+      return api::fail_call(
+          api::GrpcCode::resource_exhausted,
+          fmt::format("this client has too many of the {} xDS streams here", limits_.streams_max));
+    }
     if (request) {
       if (auto done = session->take(*request); !done) return std::unexpected(done.error());
     }

@@ -16,7 +16,7 @@
 
 namespace conclave::xds {
 
-/// Of one loop. A stream that would exceed a limit ends with RESOURCE_EXHAUSTED.
+/// The sizes of one loop's pools. A stream that is refused or evicted ends with RESOURCE_EXHAUSTED.
 struct Limits {
   std::size_t streams_max = 50'000;
   std::size_t watches_max = 20'000;

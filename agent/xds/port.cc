@@ -215,7 +215,7 @@ Task<void> Port::stop(Nanos grace) {
   discovery_.stop();
 }
 
-Task<api::Response> Port::handle(api::Request) { co_return only_grpc(); }
+Task<api::Response> Port::handle(api::Request&&) { return at_once(only_grpc()); }
 
 api::Response Port::body_too_large(const api::Request&, std::uint64_t) const { return only_grpc(); }
 

@@ -29,7 +29,7 @@ class Port final : private api::HttpServer::Handler {
   struct Method;
   static const Method* find_method(std::string_view path);
 
-  Task<api::Response> handle(api::Request request) override;
+  Task<api::Response> handle(api::Request&& request) override;
   std::uint64_t body_limit(const api::Request&) const override { return 0; }
   api::Response body_too_large(const api::Request&, std::uint64_t) const override;
   bool speaks_http2() const override { return true; }

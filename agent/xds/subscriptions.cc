@@ -10,12 +10,12 @@
 namespace conclave::xds {
 namespace {
 
-/// Clients choose their zones, so a name's cache is emptied when it has so many.
-constexpr std::size_t cached_zones_max = 16;
+/// Clients choose their names and zones, so a result's cache is emptied when it has so many.
+constexpr std::size_t cached_assignments_max = 64;
 /// About what a stream keeps for a name besides its copies: one here, and one for each type.
 constexpr std::size_t name_overhead_bytes = 512;
-/// The reserve of watches is for streams with at most so many names, such as those of gRPC, which
-/// has one stream for each target.
+/// The watches of a stream with at most so many names are urgent. gRPC has one stream for each
+/// target.
 constexpr std::size_t few_names_max = 16;
 
 /// Returns nullopt for a short name, and no reading for the DNS name of anything but a service.
@@ -54,7 +54,9 @@ Subscriptions::~Subscriptions() {  // NOLINT(bugprone-exception-escape)
 }
 
 api::GrpcResult<void> Subscriptions::add(WatchList& list, Watch::Key key) {
-  auto watch = watches_->subscribe(std::move(key), exchange_, names_.size() <= few_names_max);
+  auto watch =
+      watches_->subscribe(std::move(key), exchange_,
+                          names_.size() <= few_names_max ? SlotClaim::urgent : SlotClaim::ordinary);
   if (!watch) return std::unexpected(std::move(watch.error()));
   list.push_back(std::move(*watch));
   return {};
@@ -82,8 +84,7 @@ api::GrpcResult<void> Subscriptions::follow(const std::set<std::string>& names,
       const auto from_dns = read_dns_name(name, watches_->options().dns);
       readings = from_dns ? *from_dns : api::xds::selectors_of(name);
       for (const api::xds::Selector& reading : readings) {
-        auto added = add(entry->second.watches,
-                         {token_, reading.service, reading.datacenter, from_dns ? name : ""});
+        auto added = add(entry->second.watches, {token_, reading.service, reading.datacenter});
         if (!added) return added;
       }
     }
@@ -120,7 +121,8 @@ std::optional<api::GrpcStatus> Subscriptions::refusal() const {
 void Subscriptions::choose_reading(Name& name) const {
   std::vector<std::size_t> matches;
   for (std::size_t i = 0; i < name.readings.size(); ++i) {
-    if (api::xds::has_match(name.watches[i]->instances, name.readings[i])) matches.push_back(i);
+    if (api::xds::has_match(name.watches[i]->result->instances, name.readings[i]))
+      matches.push_back(i);
   }
   const bool is_settled = watches_->options().has_acl && name.chosen;
   if (!is_settled && !matches.empty()) name.chosen = matches.front();
@@ -144,20 +146,21 @@ const api::xds::Assignment* Subscriptions::assignment(const std::string& name) {
   known.awaits_confirmation = false;
   if (std::exchange(known.changed_at, changed_at) != changed_at) choose_reading(known);
   const std::size_t chosen = known.chosen.value_or(0);
-  const std::pair key(zone_, chosen);
-  auto& cache = known.watches.front()->encoded;
-  if (cache.size() >= cached_zones_max && !cache.contains(key)) cache.clear();
-  Watch::Encoded& encoded = cache[key];
-  if (std::exchange(encoded.changed_at, changed_at) != changed_at) {
-    encoded.assignment = api::xds::make_assignment(
-        name,
-        api::xds::group_endpoints(known.watches[chosen]->instances, known.readings[chosen], zone_));
+  const std::tuple key(name, zone_, chosen);
+  QueryResult& result = *known.watches[chosen]->result;
+  if (result.encoded.size() >= cached_assignments_max && !result.encoded.contains(key))
+    result.encoded.clear();
+  const auto [entry, is_new] = result.encoded.try_emplace(key);
+  if (is_new) {
+    entry->second = api::xds::make_assignment(
+        name, api::xds::group_endpoints(result.instances, known.readings[chosen], zone_));
   }
-  return &encoded.assignment;
+  return &entry->second;
 }
 
 api::xds::ServiceNames Subscriptions::services() {
-  return !services_.empty() && services_.front()->is_usable ? services_.front()->services : nullptr;
+  return !services_.empty() && services_.front()->is_usable ? services_.front()->result->services
+                                                            : nullptr;
 }
 
 }  // namespace conclave::xds

@@ -1,7 +1,7 @@
 #pragma once
 
 /// The watches of one stream, and the catalog that they show it. An assignment is encoded once for
-/// all streams with the same token and zone. Loop thread only.
+/// all streams with the same result and zone. Loop thread only.
 ///
 /// A DNS name has one reading. A short name such as "a.b" has several, whose services may have
 /// different owners. A stream takes the first that matches, and with access control keeps it.

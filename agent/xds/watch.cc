@@ -17,6 +17,7 @@
 #include "base/run/clock.h"
 #include "base/run/log.h"
 #include "base/run/run_apart.h"
+#include "base/run/sharing/memory_budget.h"
 
 namespace conclave::xds {
 namespace {
@@ -32,11 +33,8 @@ constexpr Nanos impossible_name_pause = std::chrono::minutes(1);
 /// A longer response is decoded on a thread, because it would hold up the loop for milliseconds.
 constexpr std::size_t decoded_on_loop_bytes_max = 256 << 10;
 constexpr Nanos readiness_poll_interval = std::chrono::milliseconds(250);
-
-struct QueryResult {
-  std::vector<api::ServiceEntry> instances;
-  std::vector<std::string> services;
-};
+/// About what a watch and its coroutines take, without the query and the result.
+constexpr std::size_t watch_bytes = 5 << 10;
 
 /// Never 0, so that the next query blocks.
 std::uint64_t index_of(const api::Response& response) {
@@ -52,9 +50,10 @@ bool is_impossible_name(const Watch& watch, const api::Response& response) {
 Result<QueryResult> decode_result(std::string_view body) {
   CONCLAVE_TRY_ASSIGN(const api::JsonValue json, api::parse_json(body));
   QueryResult result;
+  std::vector<std::string> names;
   if (const auto* const services = json.if_object()) {
-    for (const auto& [name, tags] : *services) result.services.push_back(name);
-    std::ranges::sort(result.services);
+    for (const auto& [name, tags] : *services) names.push_back(name);
+    std::ranges::sort(names);
   } else if (const auto* const entries = json.if_array()) {
     for (const api::JsonValue& given : *entries) {
       api::ServiceEntry entry;
@@ -62,6 +61,7 @@ Result<QueryResult> decode_result(std::string_view body) {
       result.instances.push_back(api::xds::routing_part(std::move(entry)));
     }
   }
+  result.services = std::make_shared<const std::vector<std::string>>(std::move(names));
   return result;
 }
 
@@ -76,6 +76,13 @@ void end_watch(Watch& watch) {
 }
 
 }  // namespace
+
+Watch::Watch(Loop& loop, Key what, Flow its_flow)
+    : key(std::move(what)),
+      flow(std::move(its_flow)),
+      occupant(std::make_shared<Occupant>(loop.executor(), nullptr)),
+      memory(flow.account, MemoryUse::input, watch_bytes),
+      timer(loop.executor()) {}
 
 Watches::Watches(Loop& loop, Node node, std::size_t watches_max, Metrics& metrics)
     : loop_(loop),
@@ -138,31 +145,38 @@ void Watches::drop_unused() {
 
 api::GrpcResult<std::shared_ptr<Watch>> Watches::subscribe(Watch::Key key,
                                                            api::Exchange& subscriber,
-                                                           bool may_use_reserve) {
+                                                           SlotClaim claim) {
   if (!std::exchange(is_polling_, true))
     loop_.spawn("xds readiness", poll_readiness(shared_from_this()));
   update_readiness();
   auto found = watches_.find(key);
   if (found == watches_.end()) {
-    const std::size_t reserve = watches_max_ / 4;
-    Client client{key.token, subscriber.request.client_address};
-    const bool needs_reserve = running_ >= watches_max_ - reserve;
-    if (needs_reserve && !is_ready_) drop_unused();
-    if (is_stopped_ || running_ >= watches_max_ ||
-        (needs_reserve && (!may_use_reserve || reserved_.count(client) >= reserve / 2))) {
-      return api::fail_call(
-          api::GrpcCode::resource_exhausted,
-          fmt::format("xDS clients already watch {} pairs of service and token here", running_));
-    }
-    std::optional<Client> reserved_by;
-    if (needs_reserve) reserved_by = *reserved_.insert(std::move(client));
+    const Flow& flow = subscriber.request.flow;
+    const Pool pool{"xDS watches", watches_max_, loop_.name()};
+    const auto too_many = [size = watches_max_] {
+      return api::GrpcStatus{api::GrpcCode::resource_exhausted,
+                             fmt::format("this client watches too many of the {} pairs of service "
+                                         "and token that xDS clients may watch here",
+                                         size)};
+    };
+    if (running_ >= watches_max_ && !is_ready_) drop_unused();
+    if (const auto room = MemoryBudget::of_process().check_room(*flow.account); !room)
+      return api::fail_call(api::GrpcCode::resource_exhausted, room.error().message);
+    const auto watch = std::make_shared<Watch>(loop_, key, flow);
+    if (is_stopped_ || !watch->slot.take(pool, flow.account->name, claim))
+      return std::unexpected(too_many());
+    watch->occupant->evict = [this, too_many, evicted = watch.get()] {
+      if (evicted->is_over) return;
+      evicted->refusal = too_many();
+      wake_subscribers(*evicted);
+      end_watch(*evicted);
+      watches_.erase(evicted->key);
+    };
     api::Request request = query_of(key, 0);
     attribute_to(request, subscriber.request);
-    const auto watch = std::make_shared<Watch>(loop_, key);
     found = watches_.emplace(std::move(key), watch).first;
     count_.set(static_cast<double>(++running_));
-    loop_.spawn("xds watch",
-                run(shared_from_this(), watch, std::move(request), std::move(reserved_by)));
+    loop_.spawn("xds watch", run(shared_from_this(), watch, std::move(request)));
   }
   found->second->subscribers.insert(&subscriber);
   return found->second;
@@ -182,12 +196,11 @@ void Watches::stop() {
 }
 
 Task<void> Watches::run(std::shared_ptr<Watches> self, std::shared_ptr<Watch> watch,
-                        std::optional<api::Request> first, std::optional<Client> reserved_by) {
+                        std::optional<api::Request> first) {
   co_await yield_turn(self->loop_);  // One request can begin thousands of watches.
   api::BlockingQuery query{watch_policy};
   co_await agent::run_query_loop(&query, &watch->timer,
                                  [&] { return self->query_once(watch.get(), &query, &first); });
-  if (reserved_by) self->reserved_.erase(self->reserved_.find(*reserved_by));
   self->count_.set(static_cast<double>(--self->running_));
 }
 
@@ -201,6 +214,7 @@ Task<std::optional<api::QueryOutcome>> Watches::query_once(Watch* watch, api::Bl
   }
   if (watch->is_over) co_return std::nullopt;
   if (!request) request = query_of(watch->key, query->index);
+  request->flow = watch->flow;
   const std::optional<api::Response> response = co_await ask(watch, std::move(*request));
   bool has_result = false;
   if (response && !watch->is_over) has_result = co_await take_response(watch, &*response);
@@ -235,22 +249,44 @@ Task<std::optional<api::Response>> Watches::ask(Watch* watch, api::Request reque
   co_return co_await api::whole_response(std::move(response));
 }
 
+Task<Result<std::shared_ptr<QueryResult>>> Watches::result_of(const Watch* watch,
+                                                              std::string_view body) {
+  const std::string key = watch->key.service + sha256(body);
+  const bool is_large = body.size() > decoded_on_loop_bytes_max;
+  while (is_large && is_decoding_) co_await decoded_.wait_for(std::chrono::minutes(1));
+  if (auto shared = results_[key].lock()) co_return shared;
+  Result<QueryResult> result;
+  if (is_large) {
+    is_decoding_ = true;
+    result = co_await run_apart<Result<QueryResult>>(loop_, std::bind_front(decode_result, body));
+    is_decoding_ = false;
+    decoded_.notify_all();
+  } else {
+    result = decode_result(body);
+  }
+  if (results_.size() > 2 * running_)
+    std::erase_if(results_, [](const auto& entry) { return entry.second.expired(); });
+  if (!result) co_return std::unexpected(std::move(result).error());
+  const auto shared = std::make_shared<QueryResult>(std::move(*result));
+  results_[key] = shared;
+  co_return shared;
+}
+
 Task<bool> Watches::take_response(Watch* watch, const api::Response* response) {
-  Result<QueryResult> result = fail(ErrorCode::unavailable, "");
+  Result<std::shared_ptr<QueryResult>> result = fail(ErrorCode::unavailable, "");
   const std::string_view body = body_of(*response);
   if (is_impossible_name(*watch, *response)) {
-    result = QueryResult();
+    result = co_await result_of(watch, "[]");
   } else if (response->status == 200 && !is_ready_ && index_of(*response) < watch->index) {
     result = fail(ErrorCode::unavailable, "this server's state is older than the last result");
-  } else if (response->status == 200 && body.size() <= decoded_on_loop_bytes_max) {
-    result = decode_result(body);
   } else if (response->status == 200) {
-    result = co_await run_apart<Result<QueryResult>>(loop_, std::bind_front(decode_result, body));
+    result = co_await result_of(watch, body);
   }
+  if (watch->is_over) co_return false;
   const std::pair before(watch->is_usable, watch->is_confirmed);
   watch->refusal = response->status == 403 ? std::optional(status_of(*response)) : std::nullopt;
-  if (watch->refusal) watch->services = nullptr;
-  watch->is_usable = result || (watch->services != nullptr && may_serve_old_results());
+  if (watch->refusal) watch->result = nullptr;
+  watch->is_usable = result || (watch->result != nullptr && may_serve_old_results());
   watch->is_confirmed = result && is_ready_ && !watch->must_repeat;
   if (watch->refusal || before != std::pair(watch->is_usable, watch->is_confirmed))
     wake_subscribers(*watch);
@@ -261,12 +297,12 @@ Task<bool> Watches::take_response(Watch* watch, const api::Response* response) {
   }
   if (!result) co_return false;
   watch->index = index_of(*response);
+  const auto old = std::exchange(watch->result, *result);
+  const QueryResult& fresh = **result;
   const bool has_changed =
-      watch->services == nullptr || *watch->services != result->services ||
-      !std::ranges::equal(watch->instances, result->instances, api::xds::is_same_entry);
+      old == nullptr || *old->services != *fresh.services ||
+      !std::ranges::equal(old->instances, fresh.instances, api::xds::is_same_entry);
   if (has_changed) {
-    watch->instances = std::move(result->instances);
-    watch->services = std::make_shared<const std::vector<std::string>>(std::move(result->services));
     watch->changed_at = ++changes_;
     wake_subscribers(*watch);
   }

@@ -4,8 +4,8 @@
 /// for each token's list of services. A query runs while a stream subscribes to it. Loop thread
 /// only.
 ///
-/// The last quarter of the watches is a reserve, of which one client gets at most half. So neither
-/// a stream with thousands of names nor a client with thousands of streams locks the others out.
+/// Each watch takes a slot of a pool. Watches whose tokens get the same response share its decoded
+/// and encoded forms.
 ///
 /// While the node is not ready, queries accept stale data as DNS does. A watch then also outlives
 /// its streams, because an agent without a server could not get its result again.
@@ -18,6 +18,8 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -28,8 +30,10 @@
 #include "api/query/blocking_query.h"
 #include "api/xds/stream.h"
 #include "base/net/repeats.h"
+#include "base/run/condition.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
+#include "base/run/sharing/client_connection.h"
 #include "base/run/sleep.h"
 
 namespace conclave::xds {
@@ -49,7 +53,17 @@ struct NodeState {
 struct Node {
   HttpApi& http;
   std::function<NodeState()> state;  ///< Called on the port's loop.
+  /// Finds the client of a stream, and gives it the stream's connection.
+  std::function<Flow(const api::Request& request, std::string_view token)> identify;
   Options options;
+};
+
+/// The decoded response to a query.
+struct QueryResult {
+  std::vector<api::ServiceEntry> instances;  ///< Their api::xds::routing_part().
+  api::xds::ServiceNames services;
+  /// The assignments that were made from it, by name, zone and the number of the name's reading.
+  std::map<std::tuple<std::string, std::string, std::size_t>, api::xds::Assignment> encoded;
 };
 
 struct Watch {
@@ -57,19 +71,17 @@ struct Watch {
     std::string token;
     std::string service;  ///< "" = the list of services.
     std::string datacenter = {};
-    /// Each DNS name has its own watch, so that the limit of watches also bounds `encoded`.
-    std::string dns_name = {};
 
     friend auto operator<=>(const Key&, const Key&) = default;
   };
-  struct Encoded {
-    api::xds::Assignment assignment;
-    std::uint64_t changed_at = 0;  ///< The latest of the watches that it was made from.
-  };
 
-  Watch(Loop& loop, Key what) : key(std::move(what)), timer(loop.executor()) {}
+  Watch(Loop& loop, Key what, Flow its_flow);
 
   const Key key;
+  const Flow flow;  ///< The client that began it.
+  const std::shared_ptr<Occupant> occupant;
+  PoolSlot slot{occupant};
+  HeldMemory memory;
   bool is_usable = false;     ///< The last query has succeeded, or an older result may be served.
   bool is_confirmed = false;  ///< The node has been ready since the result's query began.
   bool must_repeat = false;   ///< The node's readiness has changed since the last query began.
@@ -77,10 +89,7 @@ struct Watch {
   std::optional<api::GrpcStatus> refusal;
   /// When the result last changed, by a counter that all watches of the loop share.
   std::uint64_t changed_at = 0;
-  std::vector<api::ServiceEntry> instances;  ///< Their api::xds::routing_part().
-  api::xds::ServiceNames services;
-  /// The assignments of the name whose first reading this watch serves, by zone and reading.
-  std::map<std::pair<std::string, std::size_t>, Encoded> encoded;
+  std::shared_ptr<QueryResult> result;  ///< nullptr before the first, and after a refusal.
 
   std::multiset<api::Exchange*> subscribers;  ///< Each is woken when anything above changes.
   std::unique_ptr<api::Parked> parked;
@@ -95,23 +104,23 @@ class Watches : public std::enable_shared_from_this<Watches> {
 
   const Options& options() const { return node_.options; }
   void reconfigure(Options options) { node_.options = std::move(options); }
+  Flow identify(const api::Request& request, std::string_view token) const {
+    return node_.identify(request, token);
+  }
   /// Whether the node is ready. A change wakes all subscribers.
   bool is_ready() const { return is_ready_; }
 
   /// Fails if there is no room for a new watch. The first query of a new watch counts as a request
   /// of the subscriber's client.
   api::GrpcResult<std::shared_ptr<Watch>> subscribe(Watch::Key key, api::Exchange& subscriber,
-                                                    bool may_use_reserve);
+                                                    SlotClaim claim);
   void unsubscribe(Watch& watch, api::Exchange& subscriber);
   /// Ends all queries. No new one begins afterwards.
   void stop();
 
  private:
-  using Client = std::pair<std::string, std::string>;  ///< Token and address.
-
-  /// `reserved_by`: the client whose share of the reserve the watch uses, if any.
   static Task<void> run(std::shared_ptr<Watches> self, std::shared_ptr<Watch> watch,
-                        std::optional<api::Request> first, std::optional<Client> reserved_by);
+                        std::optional<api::Request> first);
   static Task<void> poll_readiness(std::shared_ptr<Watches> self);
   void update_readiness();
   void drop_unused();
@@ -121,6 +130,7 @@ class Watches : public std::enable_shared_from_this<Watches> {
   Task<std::optional<api::QueryOutcome>> query_once(Watch* watch, api::BlockingQuery* query,
                                                     std::optional<api::Request>* first);
   Task<std::optional<api::Response>> ask(Watch* watch, api::Request request);
+  Task<Result<std::shared_ptr<QueryResult>>> result_of(const Watch* watch, std::string_view body);
   /// Returns false if the response has no result.
   Task<bool> take_response(Watch* watch, const api::Response* response);
 
@@ -130,7 +140,10 @@ class Watches : public std::enable_shared_from_this<Watches> {
   Gauge& count_;
   std::map<Watch::Key, std::shared_ptr<Watch>> watches_;
   std::size_t running_ = 0;  ///< With the watches that are over, but still wait for a response.
-  std::multiset<Client> reserved_;  ///< One element for each running watch of the reserve.
+  /// The results in use, by service and SHA-256 of the response.
+  std::map<std::string, std::weak_ptr<QueryResult>> results_;
+  bool is_decoding_ = false;  ///< A thread decodes a large response.
+  Condition decoded_{loop_};
   std::uint64_t changes_ = 0;
   Repeats logged_;
   bool is_ready_ = true;

@@ -4,8 +4,6 @@
 #include <utility>
 
 #include "base/run/run_on.h"
-#include "base/run/sharing/client_account.h"
-#include "base/run/sharing/memory_budget.h"
 
 namespace conclave::api {
 namespace {
@@ -50,28 +48,19 @@ std::size_t held_part(const SharedBody& body) {
 }
 
 TextStream::TextStream(Response& response, std::shared_ptr<ClientAccount> client)
-    : client_(std::move(client)) {
+    : held_(std::move(client), MemoryUse::output) {
   auto* const own = std::get_if<std::string>(&response.body);
   text_ = own != nullptr ? std::make_shared<const std::string>(std::move(*own))
                          : std::move(std::get<SharedBody>(response.body));
-  hold(held_part(text_));
+  held_.set(held_part(text_));
 }
 
 Task<Result<std::string>> TextStream::next() {
   constexpr std::size_t piece_bytes = 64 << 10;
-  hold(held_part(text_));
+  held_.set(held_part(text_));
   std::string piece = text_->substr(sent_, piece_bytes);
   sent_ += piece.size();
   co_return piece;
-}
-
-void TextStream::hold(std::size_t bytes) {
-  if (client_ == nullptr) return;
-  const auto held = static_cast<std::int64_t>(bytes);
-  const std::int64_t more = held - std::exchange(held_, held);
-  MemoryBudget::of_process().held.add(more);
-  client_->held_bytes.add(more);
-  client_->unsent_bytes.add(more);
 }
 
 std::size_t text_size(const Response& response) {

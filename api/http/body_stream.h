@@ -9,7 +9,7 @@
 
 #include "api/http/message.h"
 #include "base/run/loop.h"
-#include "base/run/sharing/flow.h"
+#include "base/run/sharing/client_connection.h"
 
 namespace conclave::api {
 
@@ -30,20 +30,14 @@ class TextStream final : public BodyStream {
   /// Takes the response's body, which must be in memory. Until the stream ends, the body counts as
   /// unsent output of `client`, unless that is nullptr.
   TextStream(Response& response, std::shared_ptr<ClientAccount> client);
-  ~TextStream() override { hold(0); }
-  TextStream(const TextStream&) = delete;
-  TextStream& operator=(const TextStream&) = delete;
 
   Task<Result<std::string>> next() override;
   std::optional<std::uint64_t> length() const override { return text_->size(); }
 
  private:
-  void hold(std::size_t bytes);
-
   SharedBody text_;
-  const std::shared_ptr<ClientAccount> client_;
+  HeldMemory held_;
   std::size_t sent_ = 0;
-  std::int64_t held_ = 0;
 };
 
 /// The size of the response's body if that is in memory, else 0.

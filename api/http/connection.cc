@@ -6,6 +6,7 @@
 #include "api/http/server_state.h"
 #include "base/core/assert.h"
 #include "base/net/address.h"
+#include "base/run/sharing/scheduler.h"
 #include "base/run/sleep.h"
 
 namespace conclave::api {
@@ -33,11 +34,12 @@ Response plain_text(int status, std::string text) {
 Connection::Connection(std::shared_ptr<ServerState> server, int descriptor,
                        const sockaddr_storage& from, const ListenerTls* tls)
     : server_(std::move(server)),
-      client_(address_text(from), server_->limits.connections_per_client_max,
-              server_->limits.client_pool),
+      address_(address_text(from)),
       transport_(*server_->readiness, descriptor, tls, server_->limits.accepts_plaintext),
-      share_(std::make_shared<ClientConnection>(server_->loop.executor(), client_.address(),
+      share_(std::make_shared<ClientConnection>(server_->loop.executor(), address_,
                                                 [this] { shared_from_this()->close(); })) {
+  share_->placer = this;
+  share_->hold(MemoryUse::input, transport_.overhead_bytes());
   server_->connections.push_back(*this);
   server_->opened();
   enter(Phase::idle, server_->clock.boot_now());
@@ -104,7 +106,8 @@ Task<void> Connection::run(std::shared_ptr<Connection> self, std::unique_ptr<Res
       parser.reset();
       Response response = co_await std::move(work);
       self->transport_.cancel_at_end({});
-      latency.observe(self->server_->clock.boot_now() - began);
+      self->phase_since_ = self->server_->clock.boot_now();
+      latency.observe(self->phase_since_ - began);
       if (self->closed_) break;
       next = self->write(response);
     }
@@ -124,9 +127,22 @@ Task<void> Connection::run(std::shared_ptr<Connection> self, std::unique_ptr<Res
 
 Task<bool> Connection::greet() {
   enter(Phase::greeting, server_->clock.boot_now());
+  Scheduler& scheduler = Scheduler::of(server_->loop.executor());
+  const Flow flow = share_->handshake_flow();
   while (!closed_) {
-    const TlsSocket::Status step = transport_.handshake(client_.address());
-    if (step == TlsSocket::Status::done) co_return true;
+    if (!scheduler.try_turn(flow)) {
+      // The time in the queue does not count towards the handshake's timeout.
+      const Nanos used = server_->clock.boot_now() - phase_since_;
+      enter(Phase::handling, phase_since_);
+      co_await scheduler.await_turn(flow);
+      enter(Phase::greeting, server_->clock.boot_now() - used);
+    }
+    const TlsSocket::Status step = transport_.handshake(address_);
+    if (step == TlsSocket::Status::done) {
+      if (!transport_.is_encrypted()) share_->hold(MemoryUse::input, -Transport::tls_bytes);
+      phase_since_ = server_->clock.boot_now();
+      co_return true;
+    }
     if (step == TlsSocket::Status::failed) break;
     const auto [error] = step == TlsSocket::Status::wants_to_read
                              ? co_await transport_.wait_to_read(as_result)
@@ -160,7 +176,7 @@ Task<bool> Connection::read_on(RequestParser* parser, Reading* reading, HeldBody
 }
 
 void Connection::describe_client(Request& request) {
-  request.client_address = client_.address();
+  request.client_address = address_;
   request.client_certificate = transport_.client_certificate();
   request.connection = share_;
   request.cancellation = CancelToken(phase_since_);
@@ -214,9 +230,6 @@ Connection::Reading Connection::advance(RequestParser& parser, std::string_view 
 }
 
 Connection::Reading Connection::judge_head(RequestParser& parser) {
-  if (std::string refusal = place_request(parser.request()); !refusal.empty()) {
-    return refuse_request(plain_text(429, std::move(refusal)));
-  }
   if (parser.request().method == Method::get && !parser.has_body()) {
     // Nearly every read: nobody has to be asked about a body that does not come.
     parser.allow_body(0);
@@ -249,7 +262,7 @@ std::string_view Connection::receive() {
 }
 
 void Connection::park() {
-  move_to_blocking_pool();
+  move_to_blocking_pool(SlotClaim::anonymous);
   enter(Phase::parked, server_->clock.boot_now());
   server_->changed_parked(1);
   keep_ = shared_from_this();
@@ -308,7 +321,6 @@ void Connection::close() {
   transport_.close();
   share_->detach();
   unlink();
-  client_.leave();
   server_->closed();
 }
 
@@ -362,6 +374,7 @@ void Connection::enter(Phase phase, Nanos now) {
   phase_ = phase;
   phase_since_ = now;
   progress_ = 0;
+  share_->set_idle_at(idle_at());
 }
 
 Nanos Connection::idle_since() const {

@@ -10,10 +10,10 @@
 #include <boost/intrusive/list.hpp>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
-#include "api/http/client_table.h"
 #include "api/http/message.h"
 #include "api/http/multiplexer.h"
 #include "api/http/request_parser.h"
@@ -30,20 +30,22 @@ struct ServerState;
 using ConnectionHook =
     boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>>;
 
-class Connection final : public std::enable_shared_from_this<Connection>, public ConnectionHook {
+class Connection final : public std::enable_shared_from_this<Connection>,
+                         public ConnectionHook,
+                         private RequestPlacer {
  public:
   /// An accepted non-blocking socket, from now on the connection's. `tls`: nullptr = in the clear.
   Connection(std::shared_ptr<ServerState> server, int descriptor, const sockaddr_storage& from,
              const ListenerTls* tls);
-  ~Connection() { share_->detach(); }
+  ~Connection() override { share_->detach(); }
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
   /// False: its address has too many connections, so it must wait or be turned away.
-  bool is_welcome() const { return client_.is_free(); }
+  bool take_place();
   /// Frees the connection's place under the ordinary limit. Returns false if the blocking pool is
   /// full, or if this port has none.
-  bool move_to_blocking_pool();
+  bool move_to_blocking_pool(SlotClaim claim);
 
   /// Serves until the connection closes or a query parks. `first`: a response to send before the
   /// next request is read.
@@ -97,8 +99,10 @@ class Connection final : public std::enable_shared_from_this<Connection>, public
   /// only permit, and keeps it until it is answered. So one of them always goes on.
   bool may_read_body(const Request& request, HeldBody& held);
   static Task<void> send_refusal(std::shared_ptr<Connection> self, std::string text);
-  /// Moves the connection of a request that may block. Returns the text of a refusal, or "".
-  std::string place_request(const Request& head);
+  Task<bool> wait_for_place() override;
+  std::string place_request(std::optional<SlotClaim> claim) override;
+  /// The value of Occupant::idle_at in the current phase.
+  Nanos idle_at() const;
 
   // Reading (connection.cc).
   /// TLS's handshake; false: it failed, or the client left.
@@ -165,7 +169,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, public
   void note_progress(std::size_t bytes);
 
   std::shared_ptr<ServerState> server_;
-  ClientPlace client_;
+  const std::string address_;
   Transport transport_;
   std::shared_ptr<ClientConnection> share_;
   /// Received but not parsed yet; mostly empty.
@@ -199,11 +203,13 @@ class Connection final : public std::enable_shared_from_this<Connection>, public
   // Bits, because there may be a hundred thousand connections that wait.
   bool closed_ : 1 = false;
   bool is_flush_due_ : 1 = false;  ///< flush_multiplexer() is going to be called.
+  bool is_in_blocking_pool_ : 1 = false;
   // About the request that is being answered.
   bool is_new_ : 1 = true;  ///< Nothing has been received yet.
   bool keep_alive_ : 1 = true;
   bool http11_ : 1 = true;
   bool head_only_ : 1 = false;
+  bool is_resumable_ : 1 = false;  ///< Its client sees when the stream is cut, and can ask again.
 };
 
 }  // namespace conclave::api

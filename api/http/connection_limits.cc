@@ -16,11 +16,8 @@ namespace {
 
 constexpr Nanos place_retry_interval = std::chrono::milliseconds(50);
 constexpr int place_retries_max = 20;
-
-/// Watchers send `wait` also with their first query, which has no index yet.
-bool may_block(const Request& head) {
-  return head.has_parameter("index") || head.has_parameter("wait") || head.has_parameter("hash");
-}
+/// A connection that was used more recently may be about to send its next request.
+constexpr Nanos idle_after = std::chrono::milliseconds(500);
 
 }  // namespace
 
@@ -40,36 +37,68 @@ bool Connection::may_read_body(const Request& request, HeldBody& held) {
   return true;
 }
 
-bool Connection::move_to_blocking_pool() {
-  const HttpLimits& limits = server_->limits;
-  return !closed_ && limits.client_pool == ClientPool::http &&
-         client_.move_to(ClientPool::blocking, limits.blocking_per_client_max);
+bool Connection::take_place() {
+  if (!share_->enter(server_->pool_of(address_, server_->limits.client_pool), SlotClaim::anonymous))
+    return false;
+  is_in_blocking_pool_ = false;
+  return true;
 }
 
-std::string Connection::place_request(const Request& head) {
-  if (head.query.empty() || server_->limits.client_pool != ClientPool::http) return {};
-  // A write that waits for a lock or a task keeps its ordinary place if it cannot move.
-  if (!may_block(head) || move_to_blocking_pool() || head.method != Method::get) return {};
-  return server_->note_refusal(client_.address(), ClientPool::blocking);
+bool Connection::move_to_blocking_pool(SlotClaim claim) {
+  if (server_->limits.client_pool != ClientPool::http) return false;
+  if (is_in_blocking_pool_ && !share_->is_surplus()) return true;
+  is_in_blocking_pool_ = share_->enter(server_->pool_of(address_, ClientPool::blocking), claim);
+  return is_in_blocking_pool_;
+}
+
+std::string Connection::place_request(std::optional<SlotClaim> claim) {
+  const ClientPool own = server_->limits.client_pool;
+  const bool moves = claim && own == ClientPool::http;
+  if (moves ? move_to_blocking_pool(*claim) : take_place()) return "";
+  keep_alive_ = false;
+  return server_->note_refusal(address_, moves ? ClientPool::blocking : own,
+                               share_->has_descriptor_slot());
+}
+
+Nanos Connection::idle_at() const {
+  switch (phase_) {
+    case Phase::idle:
+      return phase_since_ + idle_after;
+    case Phase::streaming:
+      return is_resumable_ ? Occupant::waiting : Occupant::pinned;
+    case Phase::parked:
+    case Phase::multiplexed:
+      return Occupant::waiting;
+    default:  // Every other phase has a timeout.
+      return Occupant::pinned;
+  }
+}
+
+Task<bool> Connection::wait_for_place() {
+  for (int retry = 0; retry < place_retries_max && !closed_; ++retry) {
+    co_await sleep_for(server_->loop, place_retry_interval);
+    if (!closed_ && take_place()) co_return true;
+  }
+  co_return false;
 }
 
 Task<void> Connection::await_place(std::shared_ptr<Connection> self) {
-  const HttpLimits& limits = self->server_->limits;
-  for (int retry = 0; retry < place_retries_max; ++retry) {
-    co_await sleep_for(self->server_->loop, place_retry_interval);
-    if (self->closed_) co_return;
-    if (self->client_.move_to(limits.client_pool, limits.connections_per_client_max)) {
-      self->server_->loop.spawn("http connection", run(self, nullptr));
-      co_return;
-    }
+  self->share_->set_idle_at(Occupant::pinned);
+  if (co_await self->wait_for_place()) {
+    self->enter(Phase::idle, self->server_->clock.boot_now());
+    self->server_->loop.spawn("http connection", run(self, nullptr));
+  } else if (!self->closed_) {
+    turn_away(self);
   }
-  self->client_.leave();
-  turn_away(self);
 }
 
 void Connection::turn_away(const std::shared_ptr<Connection>& self) {
   ServerState& server = *self->server_;
-  std::string text = server.note_refusal(self->client_.address(), server.limits.client_pool);
+  std::string text = server.note_refusal(self->address_, server.limits.client_pool,
+                                         self->share_->has_descriptor_slot());
+  // Waiting until the client has read the refusal would take a descriptor from other clients.
+  if (!self->share_->has_descriptor_slot()) return self->close();
+  self->share_->detach();
   server.wait_for_refused(self);
   server.loop.spawn("http refusal", send_refusal(self, std::move(text)));
 }

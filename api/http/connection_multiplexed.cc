@@ -21,6 +21,9 @@ constexpr std::size_t flush_bytes_max = 1 << 20;
 /// One read can hold thousands of calls. They are parsed in pieces, for at most this time at once.
 constexpr std::size_t parsed_piece_bytes = 4 << 10;
 constexpr Nanos parse_time_max = std::chrono::milliseconds(1);
+/// About what the protocols keep for a connection, mostly in buffers.
+constexpr std::int64_t http2_session_bytes = 24 << 10;
+constexpr std::int64_t websocket_bytes = 28 << 10;
 
 /// Charges the rest of this handler to the client. Frames never wait for a turn, because they
 /// include keep-alives, cancellations and the window updates that let a client's output drain.
@@ -51,8 +54,9 @@ Task<void> Connection::multiplex_if_asked() {
   }
   if (closed_ || !input_.starts_with(preface_beginning)) co_return;
   enter(Phase::multiplexed, server_->clock.boot_now());
+  share_->hold(MemoryUse::input, http2_session_bytes);
   multiplexer_ =
-      server_->handler.multiplex({.address = client_.address(),
+      server_->handler.multiplex({.address = address_,
                                   .certificate = std::string(transport_.client_certificate()),
                                   .want_write = [this] { flush_soon(); },
                                   .connection = share_});
@@ -102,6 +106,7 @@ Task<void> Connection::serve_duplex(std::unique_ptr<RequestParser> parser) {
   std::unique_ptr<DuplexTransport> made;
   if (is_websocket_upgrade(exchange->request)) {
     parser.reset();
+    share_->hold(MemoryUse::input, websocket_bytes);
     made = make_websocket(loop, exchange, handler, want_write);
   } else {
     made = make_open_body(exchange, std::move(parser), server_->date(), want_write);

@@ -41,7 +41,7 @@ std::variant<std::string, SharedBody> take_bytes(Response& response) {
 
 Framing Connection::frame(const Response& response) {
   Framing framing;
-  framing.close = response.close || !keep_alive_ || server_->stopping;
+  framing.close = response.close || !keep_alive_ || server_->stopping || share_->is_surplus();
   if (const auto* stream = std::get_if<std::unique_ptr<BodyStream>>(&response.body)) {
     framing.length = (*stream)->length();
     // Otherwise its end could only be told by closing, which looks like success.
@@ -201,8 +201,9 @@ Task<Connection::Next> Connection::write_stream() {
   const bool watches_client = response->watches_client;
   response.reset();  // Streams may last for months.
   streaming_ = stream.get();
-  if (!stream->length()) move_to_blocking_pool();
+  if (!stream->length()) move_to_blocking_pool(SlotClaim::anonymous);
   const bool sends_at_once = dynamic_cast<const LiveStream*>(stream.get()) != nullptr;
+  is_resumable_ = sends_at_once && framing.chunked && !watches_client;
   const auto* const messages = dynamic_cast<const MessageStream*>(stream.get());
   // Reading and encoding a large body is the client's work. Events and locks take no turn here.
   Scheduler* const scheduler =

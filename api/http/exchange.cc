@@ -9,6 +9,8 @@ namespace {
 
 /// About what an exchange and the coroutines of its handler take.
 constexpr std::size_t exchange_overhead_bytes = 3 << 10;
+/// About what the handler of a stream or a wait adds to that.
+constexpr std::size_t lasting_overhead_bytes = 2 << 10;
 
 bool has_room_to_send(const ExchangeGroup& group) {
   return std::cmp_less(group.load.flowing, ClientConnection::unsent_bytes_max);
@@ -258,7 +260,8 @@ bool Exchange::is_busy(std::size_t bytes, const ClientConnection* connection) {
 }
 
 void Exchange::recount() {
-  const std::size_t input = exchange_overhead_bytes + header_bytes + kept_bytes_ +
+  const std::size_t input = exchange_overhead_bytes + (is_lasting_ ? lasting_overhead_bytes : 0) +
+                            header_bytes + kept_bytes_ +
                             std::max(request.body.size(), reserved_bytes());
   held_input_.set(input);
   held_output_.set(unsent().size());

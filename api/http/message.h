@@ -33,6 +33,10 @@ struct Header {
   std::string value;
 };
 
+/// Names the node whose agent the client asked, if that is not this one. Handlers need it for
+/// sessions, events and distances, which are those of that node.
+inline constexpr std::string_view asked_node_header = "x-conclave-node";
+
 struct QueryParameter {
   std::string name;
   std::string value;
@@ -69,7 +73,7 @@ struct Request {
   CancelToken cancellation = {};
   /// For use on the connection's loop; nullptr for a forwarded request.
   std::shared_ptr<ClientConnection> connection = nullptr;
-  Flow flow = {};  ///< A server's router sets it when it admits the request.
+  Flow flow = {};  ///< The router sets it when it admits the request.
 
   /// Value of the first parameter of that name; nullopt when absent, "" when it has no value.
   std::optional<std::string_view> parameter(std::string_view name) const;
@@ -107,6 +111,9 @@ class BodyStream {
   virtual std::optional<std::uint64_t> length() const = 0;
   /// The client disconnected. If next() is running it must return soon, with any value.
   virtual void client_gone() {}
+
+  /// The memory and slots that the request holds until its body has ended.
+  std::vector<std::shared_ptr<void>> reservations;
 };
 
 struct Response {

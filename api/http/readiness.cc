@@ -6,6 +6,7 @@
 #include <array>
 #include <boost/asio/error.hpp>
 #include <boost/asio/post.hpp>
+#include <chrono>
 #include <utility>
 
 #include "base/core/assert.h"
@@ -14,8 +15,11 @@ namespace conclave::api {
 
 namespace {
 
-/// Maximum events handled per loop iteration.
+/// Maximum events handled in one batch.
 constexpr int changes_max = 32;
+/// Batches follow each other for this long. Most events of a burst only queue their work, and a
+/// renewal behind them would otherwise wait one slice of the scheduler for each batch.
+constexpr auto batches_time_max = std::chrono::milliseconds(1);
 constexpr std::uint32_t input = EPOLLIN | EPOLLRDHUP | EPOLLET;
 
 }  // namespace
@@ -117,6 +121,12 @@ void Readiness::remove(ReadySocket& socket) {
 }
 
 void Readiness::report_changes() {
+  const auto end = std::chrono::steady_clock::now() + batches_time_max;
+  while (report_batch() && std::chrono::steady_clock::now() < end) {
+  }
+}
+
+bool Readiness::report_batch() {
   std::array<epoll_event, changes_max> changes;
   const int count = ::epoll_wait(set_.native_handle(), changes.data(), changes_max, 0);
   undispatched_ = std::span(changes).first(static_cast<std::size_t>(std::max(count, 0)));
@@ -129,6 +139,7 @@ void Readiness::report_changes() {
   }
   for (auto& work : after_dispatch_) work();
   after_dispatch_.clear();
+  return count == changes_max;
 }
 
 }  // namespace conclave::api

@@ -81,6 +81,8 @@ class Readiness : public std::enable_shared_from_this<Readiness> {
   bool also_report_room(ReadySocket& socket);
   void remove(ReadySocket& socket);
   void report_changes();
+  /// Returns whether there may be more events.
+  bool report_batch();
 
   const Executor executor_;
   boost::asio::posix::basic_stream_descriptor<Executor> set_;

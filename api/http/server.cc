@@ -23,9 +23,9 @@ void admit(ServerState* server, const std::shared_ptr<const ListenerTls>& tls, D
   server->metrics.connections_accepted.add();
   const auto connection =
       std::make_shared<Connection>(server->shared_from_this(), socket.release(), peer, tls.get());
-  if (connection->is_welcome()) {
+  if (connection->take_place()) {
     server->loop.spawn("http connection", Connection::run(connection, nullptr));
-  } else if (connection->move_to_blocking_pool()) {
+  } else if (connection->move_to_blocking_pool(SlotClaim::anonymous)) {
     server->loop.spawn("http admission", Connection::await_place(connection));
   } else {
     Connection::turn_away(connection);
@@ -98,14 +98,27 @@ void ServerState::wait_for_refused(const std::shared_ptr<Connection>& connection
   refused_.pop_front();
 }
 
-std::string ServerState::note_refusal(const std::string& address, ClientPool pool) {
+Pool ServerState::pool_of(const std::string& address, ClientPool pool) const {
+  constexpr std::pair<std::string_view, std::string_view> names_and_settings[] = {
+      {"HTTP connections", "limits.http_max_conns_per_client"},
+      {"etcd connections", "etcd.max_conns_per_client"},
+      {"connections for metrics", ""},
+      {"blocking HTTP connections", "limits.http_max_blocking_conns_per_client"}};
+  const auto& [name, setting] = names_and_settings[std::to_underlying(pool)];
+  const std::size_t size = pool == ClientPool::blocking ? limits.blocking_per_client_max
+                                                        : limits.connections_per_client_max;
+  return {name, address.empty() ? 0 : size, address, setting};
+}
+
+std::string ServerState::note_refusal(const std::string& address, ClientPool pool,
+                                      bool has_descriptor) {
   const bool is_blocking = pool == ClientPool::blocking;
-  const char* const setting = is_blocking ? "limits.http_max_blocking_conns_per_client"
-                              : pool == ClientPool::etcd ? "etcd.max_conns_per_client"
-                                                         : "limits.http_max_conns_per_client";
-  std::string limit =
-      fmt::format("{} is {}", setting,
-                  is_blocking ? limits.blocking_per_client_max : limits.connections_per_client_max);
+  const Pool full = pool_of(address, pool);
+  const std::string limit =
+      has_descriptor
+          ? fmt::format("{} is {}", full.setting.empty() ? "this port's limit" : full.setting,
+                        full.size)
+          : "this node is near its open file limit";
   metrics.connections_refused.add();
   if (pool != ClientPool::etcd) metrics.http_connections_refused.add();
   std::atomic<Nanos>& next_log = (*next_refusal_log)[is_blocking ? 1 : 0];

@@ -21,7 +21,7 @@ namespace conclave::api {
 /// Connections that share one limit per client address. A connection of `http` moves to `blocking`
 /// with its first blocking query or endless response. It stays there, because watchers such as
 /// Prometheus leave their connections idle between two queries.
-enum class ClientPool : std::uint8_t { http, etcd, zookeeper, metrics, blocking };
+enum class ClientPool : std::uint8_t { http, etcd, metrics, blocking };
 
 struct HttpLimits {
   std::uint32_t header_bytes_max = 64 * 1024;  ///< Else 431.
@@ -49,7 +49,8 @@ class HttpServer {
   class Handler {
    public:
     virtual ~Handler() = default;
-    virtual Task<Response> handle(Request request) = 0;
+    /// The request lives only during the call, so this function must not be a coroutine.
+    virtual Task<Response> handle(Request&& request) = 0;
     /// The largest body that this target accepts, in bytes. For larger ones body_too_large() makes
     /// the response: 413, with the declared size in its text.
     virtual std::uint64_t body_limit(const Request& head) const = 0;
@@ -63,6 +64,9 @@ class HttpServer {
     /// True: a connection that begins with the preface of HTTP/2 is passed to multiplex().
     virtual bool speaks_http2() const { return false; }
     virtual std::unique_ptr<Multiplexer> multiplex(Multiplexer::Peer) { return nullptr; }
+
+   protected:
+    static Task<Response> at_once(Response response) { co_return response; }
   };
 
   HttpServer(Loop& loop, HttpLimits limits, Handler& handler, Metrics& metrics);

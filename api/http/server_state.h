@@ -67,8 +67,11 @@ struct ServerState : std::enable_shared_from_this<ServerState> {
   /// Limits how many refused clients may still be reading why: the oldest is closed when there is
   /// one too many.
   void wait_for_refused(const std::shared_ptr<Connection>& connection);
-  /// Counts and logs that `pool` has no place for a client. Returns the text for the client.
-  std::string note_refusal(const std::string& address, ClientPool pool);
+  /// A client without an address, on a UNIX socket, has no limit.
+  Pool pool_of(const std::string& address, ClientPool pool) const;
+  /// Counts and logs that `pool`, or else that of the descriptors, has no slot for a client.
+  /// Returns the text for the client.
+  std::string note_refusal(const std::string& address, ClientPool pool, bool has_descriptor);
   /// Starts the sweep if it is not running. One timer serves all connections.
   void keep_sweeping();
 

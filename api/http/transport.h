@@ -6,6 +6,7 @@
 
 #include <boost/asio/async_result.hpp>
 #include <boost/system/error_code.hpp>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
@@ -26,6 +27,11 @@ class Transport {
   /// With `accepts_plaintext`, the client's first byte decides, during handshake().
   Transport(Readiness& readiness, int descriptor, const ListenerTls* tls = nullptr,
             bool accepts_plaintext = false);
+
+  /// About what a connection takes while it is open, and what TLS adds to that.
+  static constexpr std::int64_t plain_bytes = 2 << 10;
+  static constexpr std::int64_t tls_bytes = 24 << 10;
+  std::int64_t overhead_bytes() const { return plain_bytes + (is_encrypted() ? tls_bytes : 0); }
 
   int descriptor() const { return socket_.descriptor(); }
   bool is_encrypted() const { return tls_ != nullptr; }

@@ -289,7 +289,7 @@ bool Http2Server::is_overfull() const {
   if (input <= http2_large_holder_input_bytes_max) return false;
   const MemoryBudget& budget = MemoryBudget::of_process();
   return input > http2_input_bytes_max ||
-         (peer_.connection != nullptr && budget.held.value() > budget.bytes() * 3 / 2 &&
+         (peer_.connection != nullptr && budget.is_overdrawn() &&
           budget.is_large_holder(*peer_.connection->flow().account));
 }
 

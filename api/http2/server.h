@@ -27,8 +27,9 @@ inline constexpr std::size_t http2_header_bytes_max = 64 << 10;
 /// Input of all streams together. Flow control cannot hold back headers, or the first window of
 /// each stream. So beyond this limit new streams are refused, and those that send much are reset.
 inline constexpr std::size_t http2_input_bytes_max = 256 << 20;
-/// Replaces that limit for a large holder while the memory budget is exceeded by half.
-inline constexpr std::size_t http2_large_holder_input_bytes_max = 32 << 20;
+/// Replaces that limit for a large holder while the memory budget is overdrawn. It leaves room for
+/// keep-alives.
+inline constexpr std::size_t http2_large_holder_input_bytes_max = 64 << 10;
 /// Every cancelled call is a reset. A connection that exceeds both limits is closed.
 inline constexpr std::uint64_t http2_resets_burst = 100'000;
 inline constexpr std::uint64_t http2_resets_per_second = 10'000;

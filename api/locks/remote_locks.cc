@@ -98,8 +98,11 @@ class RemoteLockCalls final : public LockCalls {
   Task<Result<HoldState>> watch(LockHold hold, HoldState known,
                                 std::shared_ptr<CallCancel> cancel) override {
     const std::string index = std::to_string(static_cast<int>(known));
-    Response response =
-        co_await send_(about(hold, Method::get, watch_hold_path + ("?index=" + index)), cancel);
+    Request request = about(hold, Method::get, watch_hold_path + ("?index=" + index));
+    // The watch counts for the lock's client. A full pool may disconnect a waiter, but no holder.
+    request.flow = request_.flow;
+    if (known == HoldState::waiting) request.connection = request_.connection;
+    Response response = co_await send_(std::move(request), cancel);
     const auto header = std::ranges::find(response.headers, "X-Consul-Index", &Header::name);
     const auto state = header == response.headers.end() ? std::nullopt : parse_u64(header->value);
     const auto answered = body_or_error(std::move(response));

@@ -10,6 +10,22 @@
 
 namespace conclave::api {
 
+/// A pool that is three quarters full, mostly of one client.
+struct CrowdedPool {
+  std::string name = {};
+  std::string setting = {};  ///< It sets the size; "" = the size is fixed.
+  std::uint64_t size = 0;
+  std::string client = {};
+  std::uint64_t held = 0;
+
+  static constexpr auto fields() {
+    using P = CrowdedPool;
+    return FieldTable{field(0, "Name", &P::name), field(0, "Setting", &P::setting),
+                      field(0, "Size", &P::size), field(0, "Client", &P::client),
+                      field(0, "Held", &P::held)};
+  }
+};
+
 struct ClientPressure {
   std::int64_t memory_budget_bytes = 0;
   bool was_memory_spent = false;    ///< In the last minute.

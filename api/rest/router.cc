@@ -15,15 +15,18 @@
 #include "api/http/target.h"
 #include "api/rest/audited.h"
 #include "api/rest/encodings.h"
+#include "api/rest/open_requests.h"
 #include "api/rest/parameters.h"
 #include "api/rest/path_rules.h"
 #include "api/rest/proxy_prefix.h"
 #include "api/rest/respond.h"
 #include "api/rest/routes.h"
+#include "api/rest/token.h"
 #include "base/core/assert.h"
 #include "base/core/text.h"
 #include "base/run/clock.h"
 #include "base/run/run_on.h"
+#include "base/run/sharing/client_connection.h"
 
 namespace conclave::api {
 
@@ -98,16 +101,26 @@ void form_stream(Response& response, std::unique_ptr<BodyStream>& stream, Router
   response.set_header("Content-Encoding", "gzip");
 }
 
+void keep_with_body(Response& response, std::shared_ptr<void> reservation) {
+  if (auto* stream = std::get_if<std::unique_ptr<BodyStream>>(&response.body))
+    (*stream)->reservations.push_back(std::move(reservation));
+}
+
 /// Gives a parked query's response its form when it comes.
 class FinishedParked final : public Parked {
  public:
-  FinishedParked(const Router& router, std::unique_ptr<Parked> inner, Router::Form form)
-      : router_(router), inner_(std::move(inner)), form_(form) {}
+  FinishedParked(const Router& router, std::unique_ptr<Parked> inner, Router::Form form,
+                 std::shared_ptr<void> reservation)
+      : router_(router),
+        inner_(std::move(inner)),
+        form_(form),
+        reservation_(std::move(reservation)) {}
 
   void start(std::function<void(Response)> complete) override {
     complete_ = std::move(complete);
     inner_->start([this](Response response) {
       router_.finish(response, form_);
+      keep_with_body(response, std::move(reservation_));
       complete_(std::move(response));
     });
   }
@@ -117,6 +130,7 @@ class FinishedParked final : public Parked {
   std::unique_ptr<Parked> inner_;
   std::function<void(Response)> complete_;
   Router::Form form_;
+  std::shared_ptr<void> reservation_;
 };
 
 Task<Response> with_warning(Task<Response> work, std::string warning) {
@@ -199,8 +213,10 @@ Router::Match Router::find(std::string_view path, Method method) const {
   return {&route, rest};
 }
 
-Task<Response> Router::handle(Request request) {
+Task<Response> Router::handle(Request&& request) {
   const RouteRow& row = route_of(request);
+  if (identify_ && request.flow.account == nullptr)
+    request.flow = identify_(request, token_of(request));
   if (!begin_ && admission_.admits_all()) return dispatch(std::move(request), row);
   std::string endpoint;
   const auto describe = [&] {
@@ -215,7 +231,15 @@ Task<Response> Router::handle(Request request) {
   return audited(std::move(audit), std::move(work));
 }
 
-Task<Response> Router::dispatch(Request&& request, const RouteRow& row) {
+Task<Response> Router::dispatch_when_placed(Request request, const RouteRow* row) {
+  const ClientConnection& connection = *request.connection;
+  if (connection.placer != nullptr && connection.has_descriptor_slot())
+    co_await connection.placer->wait_for_place();
+  co_return co_await dispatch(std::move(request), *row, false);
+}
+
+Task<Response> Router::dispatch(Request&& request, const RouteRow& row, bool may_wait) {
+  if (may_wait && lacks_place(request, row)) return dispatch_when_placed(std::move(request), &row);
   Form form;
   form.pretty = options_.pretty_always || request.has_parameter("pretty");
   form.gzip = accepts_gzip(request.header("accept-encoding"));
@@ -223,11 +247,13 @@ Task<Response> Router::dispatch(Request&& request, const RouteRow& row) {
   if (auto early = answer_early(request, match, row)) return answer(std::move(*early), form);
   if (auto read = read_switches(request, row); !read)
     return answer(error_response(read.error()), form);
+  auto reservation = reserve_room(request, row);
+  if (!reservation) return answer(error_response(reservation.error()), form);
   std::string rest(match.rest);
   std::string warning = parameter_warning(request, row);
   Task<Response> work = match.route->handler(std::move(request), std::move(rest));
-  if (warning.empty()) return run(std::move(work), match.route->loop, form);
-  return run(with_warning(std::move(work), std::move(warning)), match.route->loop, form);
+  return run(warning.empty() ? std::move(work) : with_warning(std::move(work), std::move(warning)),
+             match.route->loop, form, std::move(*reservation));
 }
 
 Task<Response> Router::answer(Response response, Form form) {
@@ -236,7 +262,8 @@ Task<Response> Router::answer(Response response, Form form) {
   co_return response;
 }
 
-Task<Response> Router::run(Task<Response> work, Loop* loop, Form form) {
+Task<Response> Router::run(Task<Response> work, Loop* loop, Form form,
+                           std::shared_ptr<void> reservation) {
   Response response;
   const Executor here = co_await boost::asio::this_coro::executor;
   if (!begin_) admission_.note_request(here);
@@ -248,9 +275,11 @@ Task<Response> Router::run(Task<Response> work, Loop* loop, Form form) {
                         "a blocking query must wait on its connection's event loop");
   }
   if (response.parked) {
-    response.parked = std::make_unique<FinishedParked>(*this, std::move(response.parked), form);
+    response.parked = std::make_unique<FinishedParked>(*this, std::move(response.parked), form,
+                                                       std::move(reservation));
   } else {
     finish(response, form);
+    if (reservation) keep_with_body(response, std::move(reservation));
   }
   co_return response;
 }

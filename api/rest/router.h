@@ -82,10 +82,13 @@ class Router final : public HttpServer::Handler {
   using Begin = std::function<Admitted(Request& request, const RouteRow& row,
                                        const std::function<Call()>& describe)>;
   void begin_requests_with(Begin begin) { begin_ = std::move(begin); }
+  /// On an agent, this finds the client of each request that has none yet.
+  using Identify = std::function<Flow(const Request& request, std::string_view token)>;
+  void identify_clients_with(Identify identify) { identify_ = std::move(identify); }
   /// Several routes may share a pattern; they then share the Allow header.
   void add(Route route);
 
-  Task<Response> handle(Request request) override;
+  Task<Response> handle(Request&& request) override;
   std::uint64_t body_limit(const Request& head) const override;
   std::shared_ptr<BodySink> body_sink(const Request& head) const override;
   Response body_too_large(const Request& head, std::uint64_t declared_bytes) const override;
@@ -110,14 +113,16 @@ class Router final : public HttpServer::Handler {
   };
   Match find(std::string_view path, Method method) const;
   /// handle() after admission.
-  Task<Response> dispatch(Request&& request, const RouteRow& row);
+  Task<Response> dispatch(Request&& request, const RouteRow& row, bool may_wait = true);
+  /// A client may open many connections at once, so one beyond its limit waits for a slot.
+  Task<Response> dispatch_when_placed(Request request, const RouteRow* row);
   /// The answer if no handler is needed: unknown path, wrong method, blocked endpoint, ...
   std::optional<Response> answer_early(const Request& request, const Match& match,
                                        const RouteRow& row) const;
   Task<Response> answer(Response response, Form form);
   /// Runs the handler on `loop` (nullptr = here). A coroutine of its own, so that the request is
   /// not kept in two frames.
-  Task<Response> run(Task<Response> work, Loop* loop, Form form);
+  Task<Response> run(Task<Response> work, Loop* loop, Form form, std::shared_ptr<void> reservation);
   Response answer_unrouted(const Request& request) const;
   std::string allowed_methods(const Route& route) const;
   bool is_blocked(std::string_view path) const;
@@ -125,6 +130,7 @@ class Router final : public HttpServer::Handler {
 
   Admission admission_;
   Begin begin_;
+  Identify identify_;
   RouterOptions options_;
   std::vector<Route> routes_;
   RouteIndex index_;

@@ -51,6 +51,7 @@ enum class Trait : std::uint8_t {
   mirrored,    ///< It reads only the service that its path names, so a mirror can answer it.
   waits,       ///< It waits in line for a lock or a task, and ends with its connection.
   endless,     ///< Its response is a stream of changes, which a client resumes elsewhere.
+  lasting,     ///< Its response takes seconds or has no end, as a profile or the log does.
   leaderless,  ///< This write changes no replicated state.
   internal,    ///< Only nodes may ask for it, so an agent does not forward it for its clients.
   local,       ///< Each node answers it itself.
@@ -399,9 +400,9 @@ inline constexpr RouteRow rows[] = {
     {get, "/v1/agent/members", control, parts, unrelayed, local},
     {get, "/v1/agent/version", control, parts, unrelayed, local},
     {get, "/v1/agent/host", control, parts, unrelayed, local},
-    {get, "/v1/agent/monitor", control, parts, unrelayed, local},
+    {get, "/v1/agent/monitor", control, parts, unrelayed, local, lasting},
     {get, "/v1/agent/metrics", control, parts, unrelayed, local},
-    {get, "/v1/agent/metrics/stream", control, parts, unrelayed, local},
+    {get, "/v1/agent/metrics/stream", control, parts, unrelayed, local, lasting},
     {put, "/v1/agent/reload", control, parts, unfenced, local},
     {put, "/v1/agent/leave", control, parts, unfenced, local},
     {put, "/v1/agent/join/", control, parts, unfenced, local},
@@ -410,8 +411,8 @@ inline constexpr RouteRow rows[] = {
     {get, "/metrics", control, parts, unrelayed, local},
     {get, "/debug/pprof/heap", ordinary, parts, unrelayed, local},
     {get, "/debug/pprof/goroutine", ordinary, parts, unrelayed, local},
-    {get, "/debug/pprof/profile", ordinary, parts, unrelayed, local},
-    {get, "/debug/pprof/trace", ordinary, parts, unrelayed, local},
+    {get, "/debug/pprof/profile", ordinary, parts, unrelayed, local, lasting},
+    {get, "/debug/pprof/trace", ordinary, parts, unrelayed, local, lasting},
 };
 
 /// The treatment of a request that no row matches, such as one for the web interface.

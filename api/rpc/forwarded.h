@@ -16,10 +16,8 @@ namespace conclave::api {
 /// reply, so the functions below encode both, and the caller uses LastingRpc::call_until().
 inline constexpr RpcRow http_rpc{RpcMethod::http, RpcCaller::any_node, computed_timeout};
 
-/// Names the node whose agent the client asked, if that is not this one. Handlers need it for
-/// sessions, events and distances, which are those of that node.
-inline constexpr std::string_view asked_node_header = "x-conclave-node";
-/// The id of that node. The called server adds it, because a node may claim any name.
+/// The id of the node in asked_node_header. The called server adds it, because a node may claim any
+/// name.
 inline constexpr std::string_view asked_node_id_header = "x-conclave-node-id";
 
 /// Says, with any value, that the node which forwards the request accepts a body that follows the

@@ -18,8 +18,9 @@ struct RpcOptions {
   std::int64_t idle_ms_max = thresholds.idle_connection / std::chrono::milliseconds(1);
   /// Of a request or a reply; ErrorCode::too_large beyond.
   std::uint64_t body_bytes_max = 64 << 20;
-  /// Calls under way on one connection; ErrorCode::too_many beyond.
-  std::uint64_t calls_max = thresholds.rpc_calls;
+  /// Calls under way on one connection; ErrorCode::too_many beyond. An agent's clients get less
+  /// than two thirds of them (agent/link/forward.cc), so that its own calls and renewals have room.
+  std::uint64_t calls_max = 4 * thresholds.rpc_calls;
   /// Bodies that wait to be sent on one connection, or have arrived in part. Beyond that, calls
   /// fail with ErrorCode::too_many and replies become ErrorCode::unavailable.
   std::uint64_t queued_bytes_max = 128 << 20;

@@ -27,7 +27,7 @@ struct StepSizes {
 };
 
 struct Thresholds : StepSizes {
-  std::uint64_t rpc_calls = 4096;   ///< Under way on one connection between nodes.
+  std::uint64_t rpc_calls = 4096;   ///< The size of an agent's pools of calls to servers.
   std::uint64_t forward_calls = 8;  ///< Batches of commands under way to the leader.
 
   std::uint64_t append_bytes = 1 << 20;          ///< Of one AppendEntries.

@@ -12,6 +12,7 @@
 #include "base/run/run_together.h"
 #include "base/run/stall_meter.h"
 #include "daemon/core/request/contact.h"
+#include "daemon/core/request/path.h"
 #include "daemon/ports/dns/store_directory.h"
 #include "daemon/ports/http/federation/routing.h"
 #include "daemon/ports/http/lock_calls.h"
@@ -114,10 +115,19 @@ Front::Front(Loop* main, std::string name, Server& server, const FrontOptions& o
       return xds::NodeState{readiness_of(facts) == Readiness::ready,
                             std::chrono::milliseconds(facts.silence_ms)};
     };
-    grpc_port_.emplace(
-        loop_,
-        xds::Node{default_token_, state, {options.reloadable.dns, context_.settings->acl.enabled}},
-        options.reloadable.limits, xds::Limits{}, server.metrics_);
+    const auto identify = [this](const api::Request& request, std::string_view token) {
+      Requester requester{.address = request.client_address,
+                          .token = std::string(token),
+                          .certificate = request.client_certificate};
+      begin_probe(context_, requester, {request.connection.get()});
+      return requester.flow;
+    };
+    grpc_port_.emplace(loop_,
+                       xds::Node{default_token_,
+                                 state,
+                                 identify,
+                                 {options.reloadable.dns, context_.settings->acl.enabled}},
+                       options.reloadable.limits, xds::Limits{}, server.metrics_);
   }
   if (keyspace_.options.client_url.empty()) return;
   api::HttpLimits limits = options.reloadable.limits;

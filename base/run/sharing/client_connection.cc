@@ -15,9 +15,22 @@
 #include "base/run/log.h"
 #include "base/run/sharing/client_account.h"
 #include "base/run/sharing/memory_budget.h"
+#include "base/run/sharing/resource_limits.h"
 #include "base/run/sleep.h"
 
 namespace conclave {
+namespace {
+
+/// Clients renew their locks and checks at least this often, unless their TTL is long.
+constexpr Nanos renewal_gap_max = std::chrono::seconds(30);
+
+void count_memory(ClientAccount& client, MemoryUse use, std::int64_t bytes) {
+  if (use == MemoryUse::output) client.unsent_bytes.add(bytes);
+  client.held_bytes.add(bytes);
+  MemoryBudget::of_process().held.add(bytes);
+}
+
+}  // namespace
 
 /// The connections of one loop. While the memory budget is spent, it reviews them periodically.
 class ClientConnections final : public boost::asio::execution_context::service {
@@ -85,22 +98,23 @@ class ClientConnections final : public boost::asio::execution_context::service {
 
   void close_largest_holders(MemoryBudget& budget) {
     const Nanos now = system_clock().boot_now();
-    MemoryPressure pressure{.budget = budget.bytes(), .held = budget.held.value()};
-    for (const auto& account : ClientAccounts::of_process().all()) {
-      // The responses that wait for an agent's clients have no connection that could be closed.
-      if (account->connections.value() == 0) continue;
-      pressure.largest_client_bytes =
-          std::max(pressure.largest_client_bytes, account->unsent_bytes.value());
-    }
+    const auto largest = budget.find_largest_holder();
+    const MemoryPressure pressure{budget.bytes(), budget.ceiling(), budget.held.value(),
+                                  largest ? largest->held_bytes.value() : 0};
+    const bool is_overdrawn = budget.is_overdrawn();
     std::vector<ClientConnection*> holding;
     std::vector<MemoryHolder> holders;
     for (ClientConnection& connection : connections_) {
-      if (connection.unsent_bytes_ == 0) continue;
-      if (connection.stuck_since_ == Nanos::zero()) connection.stuck_since_ = now;
+      if (connection.unsent_bytes_ == 0 && !is_overdrawn) continue;
+      if (connection.unsent_bytes_ != 0 && connection.stuck_since_ == Nanos::zero())
+        connection.stuck_since_ = now;
       holding.push_back(&connection);
-      holders.push_back({.client_bytes = connection.flow_.account->unsent_bytes.value(),
-                         .bytes = connection.unsent_bytes_,
-                         .stuck_for = now - connection.stuck_since_});
+      const Nanos idle_at = connection.idle_at_;
+      holders.push_back({.client_bytes = connection.flow_.account->held_bytes.value(),
+                         .bytes = connection.unsent_bytes_ + connection.input_bytes_,
+                         .unsent_bytes = connection.unsent_bytes_,
+                         .stuck_for = now - connection.stuck_since_,
+                         .is_resting = idle_at <= now || idle_at == Occupant::waiting});
     }
     std::vector<std::shared_ptr<ClientConnection>> closing;
     std::map<std::string, std::size_t> closed_by_client;
@@ -111,7 +125,8 @@ class ClientConnections final : public boost::asio::execution_context::service {
     for (const auto& [client, count] : closed_by_client) {
       log_warn("clients",
                "closing {} connections of the client {}, which holds the most memory: all clients "
-               "hold {} bytes, and their budget is {}. It should read its responses and events",
+               "hold {} bytes, and their budget is {}. It should read its responses and events, "
+               "and close what it no longer uses",
                count, client, pressure.held, pressure.budget);
     }
     budget.closed_connections.add(std::ssize(closing));
@@ -130,7 +145,9 @@ class ClientConnections final : public boost::asio::execution_context::service {
 
 ClientConnection::ClientConnection(const Executor& loop, std::string_view client,
                                    std::function<void()> close)
-    : all_(&boost::asio::use_service<ClientConnections>(loop.context())), close_(std::move(close)) {
+    : all_(&boost::asio::use_service<ClientConnections>(loop.context())),
+      close_(std::move(close)),
+      occupant_(std::make_shared<Occupant>(loop, nullptr)) {
   static std::atomic<std::uint64_t> last_number{0};
   flow_ = {.account = ClientAccounts::of_process().open(client), .connection = ++last_number};
   flow_.account->connections.add(1);
@@ -138,7 +155,13 @@ ClientConnection::ClientConnection(const Executor& loop, std::string_view client
 }
 
 void ClientConnection::belong_to(std::string_view client) {
-  if (all_ == nullptr || flow_.account->name == client) return;
+  const bool is_same = flow_.account->name == client;
+  if (all_ == nullptr || (is_same && known_ != Known::not_yet)) return;
+  const SlotClaim claim = known_ == Known::by_name ? SlotClaim::owed : SlotClaim::ordinary;
+  known_ = is_same ? Known::by_address : Known::by_name;
+  place_.pass_to(client, claim);
+  descriptor_.pass_to(client, claim);
+  close_if_surplus();
   const auto count = [this](std::int64_t sign) {
     flow_.account->connections.add(sign);
     flow_.account->held_bytes.add(sign * (unsent_bytes_ + input_bytes_));
@@ -147,6 +170,46 @@ void ClientConnection::belong_to(std::string_view client) {
   count(-1);
   flow_.account = ClientAccounts::of_process().open(client);
   count(1);
+}
+
+Flow ClientConnection::handshake_flow() const {
+  return {ClientAccounts::of_process().open("tls:" + flow_.account->name), flow_.connection};
+}
+
+bool ClientConnection::enter(const Pool& pool, SlotClaim claim) {
+  if (all_ == nullptr) return false;
+  if (!occupant_->evict) {
+    occupant_->evict = [weak = weak_from_this()] {
+      if (const auto self = weak.lock(); self && self->is_surplus()) self->evict();
+    };
+  }
+  // A newcomer may have a token, so it must not count for the clients without one at its address.
+  const std::string client = (known_ == Known::not_yet ? "new:" : "") + flow_.account->name;
+  if (!descriptor_.is_held() && !descriptor_.take(descriptor_pool(), client, claim)) return false;
+  if (!place_.take(pool, client, claim)) return false;
+  has_entered_ = true;
+  return true;
+}
+
+void ClientConnection::set_idle_at(Nanos time) {
+  idle_at_ = time;
+  occupant_->idle_at.store(std::max(time, renews_until_), std::memory_order_relaxed);
+  if (time != Occupant::pinned) close_if_surplus();
+}
+
+void ClientConnection::note_renewal() {
+  renews_until_ = system_clock().boot_now() + renewal_gap_max;
+}
+
+void ClientConnection::note_lease() { occupant_->idle_at = renews_until_ = Occupant::pinned; }
+
+void ClientConnection::close_if_surplus() {
+  if (all_ != nullptr && is_surplus()) boost::asio::post(occupant_->loop, occupant_->evict);
+}
+
+void ClientConnection::evict() {
+  if (idle_at_ == Occupant::pinned) return;
+  if (const auto close = std::exchange(close_, nullptr)) close();
 }
 
 void ClientConnection::note_received(std::size_t bytes) const {
@@ -162,9 +225,7 @@ void ClientConnection::note_sent(std::size_t bytes) {
 void ClientConnection::hold(MemoryUse use, std::int64_t bytes) {
   if (all_ == nullptr || bytes == 0) return;
   (use == MemoryUse::output ? unsent_bytes_ : input_bytes_) += bytes;
-  if (use == MemoryUse::output) flow_.account->unsent_bytes.add(bytes);
-  flow_.account->held_bytes.add(bytes);
-  MemoryBudget::of_process().held.add(bytes);
+  count_memory(*flow_.account, use, bytes);
   if (unsent_bytes_ == 0) stuck_since_ = Nanos::zero();
   if (bytes > 0) all_->note_growth();
 }
@@ -174,8 +235,11 @@ void ClientConnection::detach() {
   hold(MemoryUse::output, -unsent_bytes_);
   hold(MemoryUse::input, -input_bytes_);
   flow_.account->connections.add(-1);
+  descriptor_.release();
+  place_.release();
   unlink();
   close_ = nullptr;
+  placer = nullptr;
   all_ = nullptr;
 }
 
@@ -183,15 +247,17 @@ void ClientConnection::detach() {
 HeldMemory& HeldMemory::operator=(HeldMemory&& other) noexcept {
   set(0);
   connection_ = std::move(other.connection_);
+  client_ = std::move(other.client_);
   use_ = other.use_;
   bytes_ = other.bytes_;
   return *this;
 }
 
 void HeldMemory::set(std::size_t bytes) {
-  if (connection_ == nullptr) return;
   const auto held = static_cast<std::int64_t>(bytes);
-  connection_->hold(use_, held - std::exchange(bytes_, held));
+  const std::int64_t more = held - std::exchange(bytes_, held);
+  if (connection_ != nullptr) connection_->hold(use_, more);
+  if (client_ != nullptr) count_memory(*client_, use_, more);
 }
 
 void disconnect_client(const std::string& name) {

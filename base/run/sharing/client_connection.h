@@ -1,14 +1,15 @@
 #pragma once
 
 /// A client's connection in any protocol, as far as the server's clients share resources: it counts
-/// the connection's traffic and memory in its client's account, and lets the memory budget or an
-/// operator close it. Loop thread only, except that any thread may destroy it after detach().
+/// the connection's traffic and memory in its client's account, and lets a pool, the memory budget
+/// or an operator close it. Loop thread only, except that any thread may destroy it after detach().
 
 #include <boost/intrusive/list_hook.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,6 +17,7 @@
 #include "base/core/duration.h"
 #include "base/run/loop.h"
 #include "base/run/sharing/flow.h"
+#include "base/run/sharing/pool.h"
 
 namespace conclave {
 
@@ -23,7 +25,18 @@ class ClientConnections;  ///< Those of one loop.
 
 enum class MemoryUse : std::uint8_t {
   output,  ///< Freed when the client reads.
-  input,   ///< Requests that are under way, and watches.
+  input,   ///< Connections, requests that are under way, and watches.
+};
+
+/// Finds a slot for a connection whose pool depends on its request.
+class RequestPlacer {
+ public:
+  virtual ~RequestPlacer() = default;
+  /// Waits up to a second for a slot among the ordinary connections. Returns whether it got one.
+  virtual Task<bool> wait_for_place() = 0;
+  /// Finds a slot for a request with that claim to stay open, or else for a short request. Returns
+  /// the text of a refusal, or "".
+  virtual std::string place_request(std::optional<SlotClaim> claim) = 0;
 };
 
 class ClientConnection : public boost::intrusive::list_base_hook<
@@ -41,8 +54,29 @@ class ClientConnection : public boost::intrusive::list_base_hook<
   ClientConnection& operator=(const ClientConnection&) = delete;
 
   const Flow& flow() const { return flow_; }
-  /// Moves the connection, with its memory, to the account of the client that last used it.
+  /// Moves the connection, with its memory and slots, to the client that last used it. Its first
+  /// request, and its first with a name, claim the slots anew and can make it surplus.
   void belong_to(std::string_view client);
+  /// The flow for TLS handshakes. It has an account of its own, because the limits of an address
+  /// must not hold up the clients with a token there.
+  Flow handshake_flow() const;
+
+  /// Takes a slot among the process's descriptors, and moves to `pool`, which is for the peer's
+  /// address. Returns false if either is refused.
+  bool enter(const Pool& pool, SlotClaim claim);
+  bool has_descriptor_slot() const { return descriptor_.is_held(); }
+  /// Whether it has lost a slot. It is then closed as soon as it is not pinned.
+  bool is_surplus() const { return has_entered_ && !(descriptor_.is_held() && place_.is_held()); }
+  /// Sets Occupant::idle_at. A new connection is waiting.
+  void set_idle_at(Nanos time);
+  /// The connection keeps a lock or a check alive, so it is not idle between two renewals.
+  void note_renewal();
+  /// The connection keeps a lease or a session alive. From now on, no pool evicts it.
+  void note_lease();
+  /// Closes the connection, unless it is pinned. Call it from a handler of its own.
+  void evict();
+
+  RequestPlacer* placer = nullptr;  ///< HTTP/1 sets it, and detach() clears it.
 
   void note_received(std::size_t bytes) const;
   /// The socket has accepted that many bytes, so the client reads.
@@ -58,22 +92,37 @@ class ClientConnection : public boost::intrusive::list_base_hook<
  private:
   friend class ClientConnections;
 
+  void close_if_surplus();
+
   ClientConnections* all_;  ///< nullptr = detached.
   Flow flow_;
   std::function<void()> close_;
+  const std::shared_ptr<Occupant> occupant_;
+  PoolSlot descriptor_{occupant_};
+  PoolSlot place_{occupant_};
+  Nanos idle_at_ = Occupant::waiting;  ///< The value of set_idle_at(), whatever it renews.
+  Nanos renews_until_{};
+  bool has_entered_ = false;
+  enum class Known : std::uint8_t { not_yet, by_address, by_name };
+  Known known_ = Known::not_yet;
   std::int64_t unsent_bytes_ = 0;
   std::int64_t input_bytes_ = 0;
   /// When a review first found the connection without progress; zero after progress.
   Nanos stuck_since_{};
 };
 
-/// Memory that counts for a connection as long as this object lives. Loop thread only.
+/// Memory that counts for a connection, or for a client alone, as long as this object lives. With
+/// a connection, loop thread only.
 class HeldMemory {
  public:
   HeldMemory() = default;
   /// `connection`: nullptr = nothing is counted.
   HeldMemory(std::shared_ptr<ClientConnection> connection, MemoryUse use, std::size_t bytes = 0)
       : connection_(std::move(connection)), use_(use) {
+    set(bytes);
+  }
+  HeldMemory(std::shared_ptr<ClientAccount> client, MemoryUse use, std::size_t bytes = 0)
+      : client_(std::move(client)), use_(use) {
     set(bytes);
   }
   HeldMemory(HeldMemory&& other) noexcept = default;
@@ -84,6 +133,7 @@ class HeldMemory {
 
  private:
   std::shared_ptr<ClientConnection> connection_;
+  std::shared_ptr<ClientAccount> client_;
   MemoryUse use_ = MemoryUse::output;
   std::int64_t bytes_ = 0;
 };

@@ -1,9 +1,12 @@
 #include "base/run/sharing/memory_budget.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
-#include <numeric>
+#include <limits>
 #include <tuple>
 
+#include "base/run/clock.h"
 #include "base/run/sharing/resource_limits.h"
 
 namespace conclave {
@@ -12,6 +15,25 @@ namespace {
 constexpr std::int64_t mebibyte = 1 << 20;
 /// Closing a connection that holds less is not worth its client's trouble.
 constexpr std::int64_t closed_bytes_min = 64 << 10;
+/// One large request can exceed a tiny budget, so rule 4 never applies below this.
+constexpr std::int64_t resting_bytes_min = 32 * mebibyte;
+constexpr Nanos holder_search_interval = std::chrono::milliseconds(100);
+
+/// Returns how much all clients may hold before this connection must close.
+std::int64_t tolerated_bytes(const MemoryHolder& holder, const MemoryPressure& pressure) {
+  const bool has_output = holder.unsent_bytes >= closed_bytes_min;
+  const std::int64_t largest = pressure.largest_client_bytes;
+  if (has_output && holder.stuck_for >= MemoryBudget::stuck_after &&
+      holder.client_bytes >= largest / 2)
+    return pressure.budget;
+  // Other loops change the accounts meanwhile, so nearly the most counts as the most.
+  const bool holds_most = holder.client_bytes >= largest - largest / 8;
+  if (holds_most && has_output) return pressure.ceiling * 3 / 2;
+  if (holds_most && holder.is_resting &&
+      holder.client_bytes > pressure.budget / MemoryBudget::large_holders)
+    return std::max(2 * pressure.ceiling, resting_bytes_min);
+  return std::numeric_limits<std::int64_t>::max();
+}
 
 }  // namespace
 
@@ -24,26 +46,54 @@ MemoryBudget& MemoryBudget::of_process() {
   return budget;
 }
 
+void MemoryBudget::set_bytes(std::int64_t bytes, std::int64_t ceiling) {
+  bytes_ = bytes;
+  ceiling_ = std::max(bytes, ceiling);
+  searched_at_ = Nanos::zero();
+}
+
+std::shared_ptr<ClientAccount> MemoryBudget::find_largest_holder() const {
+  searched_at_ = system_clock().boot_now();
+  const auto accounts = ClientAccounts::of_process().all();
+  const auto largest = std::ranges::max_element(
+      accounts, {}, [](const auto& one) { return one->held_bytes.value(); });
+  if (largest == accounts.end()) return nullptr;
+  largest_holding_ = (*largest)->held_bytes.value();
+  return *largest;
+}
+
+std::int64_t MemoryBudget::largest_holding() const {
+  if (system_clock().boot_now() - searched_at_.load() >= holder_search_interval)
+    find_largest_holder();
+  return largest_holding_;
+}
+
+Result<void> MemoryBudget::check_room(const ClientAccount& account) const {
+  const std::int64_t own = account.held_bytes.value();
+  if (held.value() <= ceiling() || own <= 2 * account.unsent_bytes.value() ||
+      !is_large_holder(account))
+    return {};
+  return fail(
+      ErrorCode::too_many,
+      fmt::format("this client holds too much of the {} bytes that all clients may use here "
+                  "(limits.memory_budget_bytes): close some of its watches and streams",
+                  ceiling()));
+}
+
 std::vector<std::size_t> connections_to_close(std::span<const MemoryHolder> holders,
                                               MemoryPressure pressure) {
-  std::vector<std::size_t> order(holders.size());
-  std::iota(order.begin(), order.end(), 0);
-  std::ranges::sort(order, std::greater(), [&](std::size_t at) {
-    return std::tuple(holders[at].client_bytes, holders[at].bytes);
-  });
+  const auto tolerated = [&](std::size_t at) { return tolerated_bytes(holders[at], pressure); };
   std::vector<std::size_t> closing;
-  for (const bool spares_readers : {true, false}) {
-    const std::int64_t allowed = spares_readers ? pressure.budget : pressure.budget * 3 / 2;
-    for (const std::size_t at : order) {
-      const MemoryHolder& holder = holders[at];
-      if (pressure.held <= allowed || holder.client_bytes < pressure.largest_client_bytes / 2)
-        break;
-      const bool is_stuck = holder.stuck_for >= MemoryBudget::stuck_after;
-      if (holder.bytes < closed_bytes_min || is_stuck != spares_readers) continue;
-      pressure.held -= holder.bytes;
-      closing.push_back(at);
-    }
+  for (std::size_t at = 0; at < holders.size(); ++at) {
+    if (pressure.held > tolerated(at)) closing.push_back(at);
   }
+  std::ranges::sort(closing, {}, [&](std::size_t at) {
+    return std::tuple(tolerated(at), -holders[at].client_bytes, -holders[at].bytes);
+  });
+  std::size_t count = 0;
+  while (count < closing.size() && pressure.held > tolerated(closing[count]))
+    pressure.held -= holders[closing[count++]].bytes;
+  closing.resize(count);
   return closing;
 }
 

@@ -1,25 +1,28 @@
 #pragma once
 
-/// One budget for the memory that clients make this process hold: unsent output, requests that are
-/// under way, and watches. Connections report what they hold (client_connection.h). When the budget
-/// is spent, the largest holders pay:
+/// One budget for the memory that clients make this process hold: connections, unsent output,
+/// requests and watches (client_connection.h). One measure, ClientAccount::held_bytes, both spends
+/// the budget and ranks the clients. Only the largest holders pay:
 ///
-///   1. Their requests wait while they have much unsent output (scheduler.h). Their connections
-///   read
-///      requests one by one, and get no new watches. A client that reads feels nothing else.
-///   2. Their connections whose output has not moved for `stuck_after` are closed, largest first.
-///   3. Far beyond the budget, the connections with the most output are closed even if they read.
-///      Only output that the client has not asked for, such as events, can grow that far.
+///   1. Beyond the budget, their requests wait while they have much unsent output (scheduler.h).
+///      Their connections read requests one by one, and are closed if their output is stuck.
+///   2. Beyond the ceiling, they get no new watches, streams or waits.
+///   3. Beyond one and a half times the ceiling, they get no new HTTP/2 streams of any kind. The
+///      largest holder's connections with much output are closed even if they read.
+///   4. Beyond twice the ceiling, its idle and waiting connections are closed.
 ///
+/// The ceiling equals the budget, except on a large host, which has room for many more watchers.
 /// Any thread.
 
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <vector>
 
 #include "base/core/duration.h"
+#include "base/core/result.h"
 #include "base/run/sharing/client_account.h"
 
 namespace conclave {
@@ -31,45 +34,67 @@ std::int64_t default_memory_budget(std::int64_t limit);
 class MemoryBudget {
  public:
   static constexpr Nanos stuck_after = std::chrono::seconds(3);
+  /// A client is no large holder unless it has more than one of this many parts of the budget.
+  static constexpr std::int64_t large_holders = 64;
 
   /// Begins with the default for memory_limit().
   static MemoryBudget& of_process();
 
-  void set_bytes(std::int64_t bytes) { bytes_.store(bytes, std::memory_order_relaxed); }
+  /// The ceiling is at least the budget.
+  void set_bytes(std::int64_t bytes, std::int64_t ceiling = 0);
   std::int64_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
+  std::int64_t ceiling() const { return ceiling_.load(std::memory_order_relaxed); }
   bool is_spent() const { return held.value() > bytes(); }
-  /// Whether the client must send no more input, and must get no new watches.
-  bool is_large_holder(const ClientAccount& account) const { return is_much(account.held_bytes); }
-  /// Whether the client must read before more of its work begins. Only output counts, because the
-  /// memory of a request is freed by running it.
-  bool holds_back(const ClientAccount& account) const { return is_much(account.unsent_bytes); }
+  /// Whether rule 3 applies.
+  bool is_overdrawn() const { return held.value() > ceiling() * 3 / 2; }
+
+  /// Whether the budget is spent, and the client holds at least half as much as any other.
+  bool is_large_holder(const ClientAccount& account) const {
+    return is_much(account.held_bytes) && 2 * account.held_bytes.value() >= largest_holding();
+  }
+  /// Whether the client must read before more of its work begins. That needs much output, because
+  /// the memory of a request is freed by running it.
+  bool holds_back(const ClientAccount& account) const {
+    return is_much(account.unsent_bytes) && is_large_holder(account);
+  }
+  /// Applies rule 2, and fails with ErrorCode::too_many. A client whose memory is mostly output
+  /// frees it by reading, so it passes.
+  Result<void> check_room(const ClientAccount& account) const;
+
+  /// Searches all accounts. Returns nullptr if there is none.
+  std::shared_ptr<ClientAccount> find_largest_holder() const;
 
   Tally held;
   Tally closed_connections;
 
  private:
-  /// A client is a large holder if it has more than one of this many parts of the budget.
-  static constexpr std::int64_t large_holders = 64;
-
-  explicit MemoryBudget(std::int64_t bytes) : bytes_(bytes) {}
+  explicit MemoryBudget(std::int64_t bytes) : bytes_(bytes), ceiling_(bytes) {}
+  /// The result of a recent find_largest_holder().
+  std::int64_t largest_holding() const;
   bool is_much(const Tally& part) const {
     return is_spent() && part.value() > bytes() / large_holders;
   }
 
   std::atomic<std::int64_t> bytes_;
+  std::atomic<std::int64_t> ceiling_;
+  mutable std::atomic<std::int64_t> largest_holding_ = 0;
+  mutable std::atomic<Nanos> searched_at_{};
 };
 
 struct MemoryHolder {
-  std::int64_t client_bytes = 0;  ///< The unsent output of all connections of its client.
-  std::int64_t bytes = 0;         ///< Its own unsent output.
+  std::int64_t client_bytes = 0;  ///< All that the connection's client holds.
+  std::int64_t bytes = 0;         ///< All that the connection holds.
+  std::int64_t unsent_bytes = 0;
   Nanos stuck_for{};
+  bool is_resting = false;  ///< It is idle or waits, and holds no lock.
 };
 struct MemoryPressure {
   std::int64_t budget = 0;
+  std::int64_t ceiling = 0;
   std::int64_t held = 0;
   std::int64_t largest_client_bytes = 0;  ///< On any loop.
 };
-/// Returns the positions of the connections that must close, by rules 2 and 3. Pure.
+/// Returns the positions of the connections that must close, by rules 1, 3 and 4. Pure.
 std::vector<std::size_t> connections_to_close(std::span<const MemoryHolder> holders,
                                               MemoryPressure pressure);
 

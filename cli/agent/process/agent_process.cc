@@ -227,6 +227,7 @@ Result<void> AgentProcess::begin() {
   wait_for_signal();
   main_.post([this] {
     jobs_.add(node_metrics_job(config_, metrics_, [this] { return role_->cluster_id(); }));
+    jobs_.add(client_metrics_job(metrics_));
     role_->serve(listeners_->take_all());
     if (has_grpc_port(config_))
       grpc_listeners_.emplace(config_, *tls_, jobs_, std::bind_front(&Role::add, role_.get()));

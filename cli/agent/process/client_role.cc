@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "agent/acl/client_names.h"
 #include "agent/acl/default_token.h"
 #include "agent/dns/link_directory.h"
 #include "agent/http/event_cutoff.h"
@@ -19,6 +20,7 @@
 #include "api/codec/reader.h"
 #include "api/codec/writer.h"
 #include "api/http/server.h"
+#include "api/http/target.h"
 #include "api/rest/respond.h"
 #include "api/rest/router.h"
 #include "api/rest/token.h"
@@ -40,19 +42,21 @@ namespace {
 /// and adds it to a server's report when a client asks. Main thread.
 class ClientProblems {
  public:
-  /// `link` outlives this object.
-  ClientProblems(const RoleParts& parts, agent::Link& link);
+  /// `link` and `names` outlive this object.
+  ClientProblems(const RoleParts& parts, agent::Link& link, const agent::ClientNames& names);
 
   void add_route(api::Router& router, AgentPart& agent);
 
  private:
   Task<api::ProblemReport> examine();
+  Task<std::string> accessor_of(std::string client);
   Task<api::Response> answer(AgentPart* agent, api::Request request);
 
   const std::string node_name_;
   const std::string datacenter_;
   const Clock& clock_;
   agent::Link& link_;
+  const agent::ClientNames& names_;
   daemon::problems::NodeSampler sampler_;
   daemon::problems::Monitor monitor_;
 };
@@ -60,11 +64,13 @@ class ClientProblems {
 /// An agent that has just started or lost its server finds one within this time.
 constexpr Nanos server_search_max = std::chrono::seconds(2);
 
-ClientProblems::ClientProblems(const RoleParts& parts, agent::Link& link)
+ClientProblems::ClientProblems(const RoleParts& parts, agent::Link& link,
+                               const agent::ClientNames& names)
     : node_name_(parts.config.node_name),
       datacenter_(parts.config.datacenter),
       clock_(parts.clock),
       link_(link),
+      names_(names),
       sampler_(node_name_, parts.metrics, parts.clock, ProcessFacts(parts.config, parts.tls)),
       monitor_(parts.jobs, node_name_, false, [this] { return examine(); }) {}
 
@@ -75,7 +81,22 @@ Task<api::ProblemReport> ClientProblems::examine() {
                                 .is_server = false,
                                 .nodes = {sampler_.sample()}};
   if (!link_.is_connected()) facts.cut_off = link_.why_no_server();
+  for (api::CrowdedPool& pool : facts.nodes.front().crowded_pools)
+    pool.client = co_await accessor_of(pool.client);
   co_return daemon::problems::evaluate(facts);
+}
+
+/// Returns the AccessorID of a client with a token, if a server knows it, or else its name.
+Task<std::string> ClientProblems::accessor_of(std::string client) {
+  std::string token = names_.token_of(client);
+  if (token.empty() || !link_.reaches_leader()) co_return client;
+  api::Request request = api::make_request(api::Method::get, "/v1/acl/token/self");
+  request.set_header("x-consul-token", std::move(token));
+  const api::Response response = co_await link_.call(std::move(request));
+  const auto json = api::parse_json(xds::body_of(response));
+  const api::JsonValue* const accessor = json ? json->find("AccessorID") : nullptr;
+  co_return accessor != nullptr && accessor->if_string() != nullptr ? *accessor->if_string()
+                                                                    : client;
 }
 
 void ClientProblems::add_route(api::Router& router, AgentPart& agent) {
@@ -132,8 +153,8 @@ Task<api::Response> ClientProblems::answer(AgentPart* agent, api::Request reques
 constexpr dns::ViewLimits view_limits{
     .found_max = 1'024, .fleeting_max = 1'024, .found_bytes_max = 32ull << 20};
 
-/// xDS leaves a quarter of the agent's blocking queries to its HTTP clients.
-constexpr xds::Limits agent_xds_limits{.watches_max = agent::SharedQueries::queries_max / 4 * 3};
+/// Each watch is also one of the agent's open calls.
+constexpr xds::Limits agent_xds_limits{.watches_max = 3'000};
 
 class ClientRole final : public Role {
  public:
@@ -164,6 +185,7 @@ class ClientRole final : public Role {
   agent::SharedQueries queries_;
   agent::ReadCache views_;
   agent::ForwardContext forwarding_;
+  agent::ClientNames names_;
   ClientProblems problems_;
   api::Router router_;
   agent::EventCutoff event_cutoff_;
@@ -193,7 +215,8 @@ ClientRole::ClientRole(RoleParts parts, agent::ServerList servers,
                   &parts.tokens,
                   parts.config.node_name,
                   parts.config.local.locality.zone},
-      problems_(parts, client_.link()),
+      names_(parts.tokens),
+      problems_(parts, client_.link(), names_),
       router_(std::move(parts.routes)),
       event_cutoff_(parts.jobs, std::bind_front(&agent::Link::call, &client_.link()),
                     parts.config.datacenter),
@@ -207,13 +230,16 @@ ClientRole::ClientRole(RoleParts parts, agent::ServerList servers,
       dns_(parts.config, std::move(parts.dns_sockets), dns_loop_, dns_directory_, view_limits,
            parts.clock, parts.metrics) {
   client_.link().translate_addresses(parts.config.requests.translates_addresses);
+  const auto identify = std::bind_front(&agent::ClientNames::identify, &names_);
+  router_.identify_clients_with(identify);
   agent::add_forward_routes(router_, forwarding_);
   if (has_grpc_port(parts.config)) {
     const auto state = [link = &client_.link(), clock = &parts.clock] {
       return xds::NodeState{link->reaches_leader(), clock->boot_now() - link->last_contact()};
     };
     grpc_port_.emplace(
-        main_, xds::Node{default_token_, state, {parts.config.dns, parts.config.acl.enabled}},
+        main_,
+        xds::Node{default_token_, state, identify, {parts.config.dns, parts.config.acl.enabled}},
         http_limits(parts.config), agent_xds_limits, parts.metrics);
   }
 }

@@ -115,8 +115,9 @@ void set_memory_budget(const AgentConfig& config, bool is_start) {
   const bool is_derived = config.memory_budget_bytes == 0;
   const std::int64_t bytes = is_derived ? default_memory_budget(limit) : config.memory_budget_bytes;
   MemoryBudget& budget = MemoryBudget::of_process();
-  if (!is_start && bytes == budget.bytes()) return;
-  budget.set_bytes(bytes);
+  const bool has_changed = bytes != budget.bytes();
+  budget.set_bytes(bytes, is_derived ? limit / 8 : bytes);
+  if (!is_start && !has_changed) return;
   log_info("agent", "The memory budget for clients is {} ({}); the memory limit is {}",
            bytes_in_words(static_cast<double>(bytes)),
            is_derived ? "derived" : "limits.memory_budget_bytes",

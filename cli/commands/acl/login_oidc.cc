@@ -50,13 +50,13 @@ class Callback final : public api::HttpServer::Handler {
     return std::move(returned_);
   }
 
-  Task<api::Response> handle(api::Request request) override {
+  Task<api::Response> handle(api::Request&& request) override {
     api::Response page;
     page.content_type = "text/plain; charset=utf-8";
     page.close = true;
     if (request.path != callback_path || returned_) {
       page.status = 404;
-      co_return page;
+      return at_once(std::move(page));
     }
     const auto value = [&](std::string_view name) {
       return std::string(request.parameter(name).value_or(""));
@@ -66,7 +66,7 @@ class Callback final : public api::HttpServer::Handler {
                          .error = value("error_description") + value("error")};
     page.body = std::string("You can close this page and return to your terminal.\n");
     loop_.spawn("login", end(this));
-    co_return page;
+    return at_once(std::move(page));
   }
   std::uint64_t body_limit(const api::Request&) const override { return 0; }
   api::Response body_too_large(const api::Request&, std::uint64_t) const override {

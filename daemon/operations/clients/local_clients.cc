@@ -28,12 +28,6 @@ LocalClients::LocalClients(JobRunner& jobs)
       metrics_(jobs.metrics()),
       meter_(ClientAccounts::of_process(), clock_.boot_now()),
       main_cpu_time_(cpu_time_of_thread()),
-      budget_bytes_(metrics_.gauge("conclave.clients.memory_budget_bytes",
-                                   "Memory that clients may make this server hold")),
-      held_bytes_(metrics_.gauge("conclave.clients.memory_bytes",
-                                 "Memory held for clients: unsent output, requests and watches")),
-      closed_for_memory_(metrics_.counter("conclave.clients.closed_for_memory",
-                                          "Connections closed because the budget was spent")),
       limited_clients_(metrics_.gauge("conclave.clients.limited", "Clients with a CPU limit")),
       busiest_share_(metrics_.gauge("conclave.clients.busiest_cpu",
                                     "Share of a core that the busiest client has recently used")) {
@@ -89,12 +83,9 @@ JobResult LocalClients::update() {
 
 void LocalClients::watch_memory(Nanos now) {
   const MemoryBudget& budget = MemoryBudget::of_process();
-  budget_bytes_.set(static_cast<double>(budget.bytes()));
-  held_bytes_.set(static_cast<double>(budget.held.value()));
-  const std::uint64_t closed =
-      static_cast<std::uint64_t>(budget.closed_connections.value()) - closed_for_memory_.value();
-  closed_for_memory_.add(closed);
-  if (closed > 0 || budget.is_spent()) watch_.note_memory_spent(rows(), now);
+  const std::int64_t closed = budget.closed_connections.value();
+  if (std::exchange(closed_for_memory_, closed) != closed || budget.is_spent())
+    watch_.note_memory_spent(rows(), now);
 }
 
 void LocalClients::watch_load(Nanos now) {

@@ -43,9 +43,7 @@ class LocalClients {
   std::map<std::string, std::shared_ptr<ClientAccount>> limited_;
   std::map<Loop*, Gauge*> queued_;  ///< Each gauge is written by its loop.
   Nanos main_cpu_time_{};           ///< At the meter's last sample.
-  Gauge& budget_bytes_;
-  Gauge& held_bytes_;
-  Counter& closed_for_memory_;
+  std::int64_t closed_for_memory_ = 0;
   Gauge& limited_clients_;
   Gauge& busiest_share_;
 };

@@ -111,6 +111,7 @@ struct NodeFacts {
   bool etcd_needs_certificates = false;
   double keyring_unfinished_s = 0;  ///< Time since its encryption keys changed; 0 with one key.
   api::ClientPressure clients = {};
+  std::vector<api::CrowdedPool> crowded_pools = {};
 
   static constexpr auto fields() {
     using api::field;
@@ -157,7 +158,8 @@ struct NodeFacts {
                            field(0, "UnusedClientCAs", &N::unused_client_cas),
                            field(0, "EtcdNeedsCertificates", &N::etcd_needs_certificates),
                            field(0, "KeyringUnfinished", &N::keyring_unfinished_s),
-                           field(0, "Clients", &N::clients)};
+                           field(0, "Clients", &N::clients),
+                           field(0, "CrowdedPools", &N::crowded_pools)};
   }
 };
 

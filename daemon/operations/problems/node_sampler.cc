@@ -4,6 +4,8 @@
 #include <cmath>
 
 #include "base/run/metric_families.h"
+#include "base/run/sharing/memory_budget.h"
+#include "base/run/sharing/pool.h"
 #include "daemon/core/quota/advice.h"
 
 namespace conclave::daemon::problems {
@@ -24,6 +26,26 @@ std::map<std::string, double> series_by_labels(const Metrics& metrics, const std
     values[name] = series.value;
   }
   return values;
+}
+
+/// The memory budget counts as one more pool.
+std::vector<api::CrowdedPool> sample_pools() {
+  constexpr std::size_t pools_max = 16;
+  std::vector<api::CrowdedPool> pools;
+  const MemoryBudget& budget = MemoryBudget::of_process();
+  if (const auto largest = budget.find_largest_holder()) {
+    const auto kib = [](std::int64_t bytes) { return static_cast<std::size_t>(bytes >> 10); };
+    const PoolShare memory{kib(budget.ceiling()), kib(budget.held.value()),
+                           kib(largest->held_bytes.value())};
+    if (memory.is_crowded())
+      pools.push_back({"KiB of memory for clients", "limits.memory_budget_bytes", memory.size,
+                       largest->name, memory.largest});
+  }
+  for (const auto& [pool, share, client] : crowded_pools()) {
+    if (pools.size() < pools_max)
+      pools.push_back({pool.title(), std::string(pool.setting), share.size, client, share.largest});
+  }
+  return pools;
 }
 
 }  // namespace
@@ -90,6 +112,7 @@ NodeFacts NodeSampler::sample() {
     facts.unavailable_grpc_addresses.push_back(port.labels.front().value + " (" +
                                                port.labels.back().value + ")");
   }
+  facts.crowded_pools = sample_pools();
   complete_(facts);
   return facts;
 }

@@ -131,6 +131,7 @@ void scan_health(const ReadRows& rows, StateFacts& facts) {
 }
 
 void scan_jobs(const ReadRows& rows, Nanos now, StateFacts& facts) {
+  facts.job_owners = count_job_owners(rows);
   visit_once_jobs(rows, [&](const OnceRow& job) {
     const RunRow& run = job.runs.back();
     const std::string_view state = state_of(rows, job, run);

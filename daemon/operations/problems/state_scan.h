@@ -11,6 +11,7 @@
 #include "api/model/member.h"
 #include "base/core/duration.h"
 #include "daemon/core/store/rows.h"
+#include "daemon/core/tables/once.h"
 
 namespace conclave::daemon::problems {
 
@@ -72,6 +73,7 @@ struct StateFacts {
   std::vector<FailingCheck> node_checks = {};  ///< One for each node; no serfHealth or maintenance.
   std::vector<FailingService> failing_services = {};
   std::vector<FailingOnceJob> jobs = {};
+  JobOwners job_owners = {};
   std::vector<SharedId> shared_ids = {};
   std::vector<QueueFacts> queues = {};
   std::vector<LockFacts> locks = {};       ///< Those with waiters.

@@ -74,7 +74,7 @@ void send_in_pieces(api::Response& response, const api::RpcPeer& caller) {
   if (api::text_size(response) <= whole_bytes_max) return;
   auto client = ClientAccounts::of_process().open(caller.name);
   const MemoryBudget& budget = MemoryBudget::of_process();
-  if (budget.holds_back(*client) && budget.held.value() > budget.bytes() * 3 / 2) {
+  if (budget.holds_back(*client) && budget.is_overdrawn()) {
     response = api::error_response(
         {ErrorCode::unavailable,
          "the clients of " + caller.name + " have too many unread responses: try again later"});

@@ -31,7 +31,7 @@ Task<std::optional<agent::CheckResult>> SecondOpinions::ask(std::string key, Pro
                                                             std::vector<std::string> voters,
                                                             Nanos timeout) {
   timeout = std::min(timeout, opinion_wait_max) + opinion_margin;
-  // The other half of a connection's calls is left for the leader's other work.
+  // Most of a connection's calls are left for the leader's other work.
   for (Nanos waited{}; 2 * under_way_ >= thresholds.rpc_calls; waited += opinion_turn_pause) {
     if (waited >= timeout) co_return std::nullopt;
     co_await sleep_for(parts_.jobs.loop(), opinion_turn_pause);

@@ -31,7 +31,7 @@ class Forever final : public api::Parked {
 
 class Probe final : public api::HttpServer::Handler {
  public:
-  Task<api::Response> handle(api::Request request) override {
+  Task<api::Response> handle(api::Request&& request) override {
     api::Response response;
     response.content_type = "application/json";
     response.set_header("X-Consul-Index", "7");
@@ -42,7 +42,7 @@ class Probe final : public api::HttpServer::Handler {
     } else {
       response.body = body_;
     }
-    co_return response;
+    return at_once(std::move(response));
   }
   std::uint64_t body_limit(const api::Request&) const override { return 512 * 1024; }
   api::Response body_too_large(const api::Request&, std::uint64_t) const override { return {}; }

@@ -150,6 +150,15 @@ problems:
       when: A [background job](../internals/jobs.md) has failed for a minute.
     memory_budget_spent:
       when: Clients have spent a server's memory budget in the last minute.
+    client_fills_pool:
+      when: >-
+        A [pool](../internals/isolation.md#pools) or the memory for clients is three quarters full,
+        and one client holds half of it.
+      more: >-
+        Servers see the watches and waits that an agent forwards. For its connections and memory,
+        run `doctor` at that agent.
+    client_fills_jobs:
+      when: There are 750 jobs of `once`, and one client has created 500 of them.
     client_dominates:
       when: >-
         For 30 s, a server has been busy 80% of the time, and one client without a limit has had

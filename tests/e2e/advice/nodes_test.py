@@ -112,6 +112,20 @@ class Nodes(AdviceCase):
             self.follow(rule, PREFIX=prefix)
             self.ends(rule)
 
+    @follows("client_fills_pool", "client_fills_jobs")
+    def test_a_client_leaks(self) -> None:
+        self.start(limits={"http_max_conns_per_client": 30})
+        connections = [self.connect() for _ in range(25)]
+        self.follow("client_fills_pool", shows=CLIENT)
+        for connection in connections:
+            connection.close()
+        self.ends("client_fills_pool")
+
+        for number in range(750):
+            self.site.must("PUT", f"/v1/once/run-{number}?per=24h&ttl=1h", "")
+        self.follow("client_fills_jobs", NAME="run-0")
+        self.ends("client_fills_jobs")
+
     @full_run
     @follows("connections_refused", "memory_budget_spent")
     def test_a_client_takes_too_much(self) -> None:

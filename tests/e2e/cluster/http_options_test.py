@@ -7,11 +7,11 @@ import itertools
 import os
 import pathlib
 import re
+import select
 import shutil
 import socket
 import stat
 import tempfile
-import time
 import unittest
 
 from server_process import ServerProcess, wait_until
@@ -39,43 +39,13 @@ class Connections(unittest.TestCase):
         one.sendall(b"GET /v1/status/leader HTTP/1.1\r\nHost: x\r\n\r\n")
         return one.recv(65536)
 
-    def is_open(self, one):
-        """A refused connection gets its answer without sending a request."""
-        one.settimeout(0.05)
-        try:
-            one.recv(1, socket.MSG_PEEK)
-            return False
-        except TimeoutError:
-            return True
-        finally:
-            one.settimeout(30)
-
-    def test_200_of_one_address_are_served_and_the_next_is_answered_429(self):
-        # Requests from the start may count until the server has noticed that they were closed.
-        def all_fit():
-            while len(self.sockets) < CONNECTIONS_MAX:
-                one = self.connect()
-                if not self.ask(one).startswith(b"HTTP/1.1 200 "):
-                    self.sockets.remove(one)
-                    one.close()
-                    return False
-            return True
-        wait_until(all_fit)
-        refused = self.connect()
-        answer = b""
-        while part := refused.recv(65536):
-            answer += part
-        self.assertTrue(answer.startswith(b"HTTP/1.1 429 Too Many Requests\r\n"), answer)
-        self.assertIn(b"\r\nConnection: close\r\n", answer)
-        self.assertTrue(self.is_open(self.sockets[0]))
-        # The others are still served, and a free place goes to the next client.
-        self.assertTrue(self.ask(self.sockets[0]).startswith(b"HTTP/1.1 200 "))
-        self.sockets.pop(0).close()
-        deadline = time.monotonic() + 30
-        while time.monotonic() < deadline:
-            if self.ask(self.connect()).startswith(b"HTTP/1.1 200 "):
-                return
-        self.fail("nobody was let in after somebody had left")
+    def test_200_of_one_address_are_served_and_the_next_replaces_the_longest_idle(self):
+        for _ in range(CONNECTIONS_MAX):
+            self.assertTrue(self.ask(self.connect()).startswith(b"HTTP/1.1 200 "))
+        self.assertEqual(select.select(self.sockets, [], [], 0)[0], [])
+        self.assertTrue(self.ask(self.connect()).startswith(b"HTTP/1.1 200 "))
+        self.assertEqual(self.sockets[0].recv(1), b"")
+        self.assertTrue(self.ask(self.sockets[1]).startswith(b"HTTP/1.1 200 "))
 
 
 class Options(unittest.TestCase):

@@ -63,9 +63,9 @@ class Reload(unittest.TestCase):
         self.assertEqual(self.server.put("/v1/kv/a", "12345").status, 413)
         sockets = [socket.create_connection(("127.0.0.1", self.server.http_port), timeout=30)
                    for _ in range(11)]
-        # Front threads admit connections in any order, so any of them may be the refused one.
-        refusals, _, _ = select.select(sockets, [], [], 30)
-        self.assertEqual({one.recv(100)[:13] for one in refusals}, {b"HTTP/1.1 429 "})
+        # Front threads admit connections in any order, so any of them may be the evicted one.
+        evicted, _, _ = select.select(sockets, [], [], 30)
+        self.assertEqual({one.recv(100) for one in evicted}, {b""})
         for one in sockets:
             one.close()
         # Invalid address ranges are refused before anything changes.

@@ -288,7 +288,7 @@ class Streams(unittest.TestCase):
             first.subscribe(ENDPOINTS, [f"a{number}" for number in range(2000)])
             self.expect(lambda: self.metric(self.agent, "conclave_xds_watches"), 2000)
             second = self.client(self.agent)
-            second.subscribe(ENDPOINTS, [f"b{number}" for number in range(1000)])
+            second.subscribe(ENDPOINTS, [f"b{number}" for number in range(1001)])
             self.expect(lambda: second.status, CODE.RESOURCE_EXHAUSTED)
             self.expect_ports(self.client(self.agent).subscribe(ENDPOINTS, ["modest"]), "modest",
                               [81])
@@ -306,12 +306,12 @@ class Streams(unittest.TestCase):
             def subscribe(names, **options):
                 client = AdsClient(f"127.0.0.1:{self.agent.ports['grpc']}", **options)
                 return stack.enter_context(client).subscribe(ENDPOINTS, names)
-            for prefix, count in (("a", 2000), ("b", 250)):
+            for prefix, count in (("a", 2000), ("b", 1000)):
                 subscribe([f"{prefix}{number}" for number in range(count)])
-            self.expect(watches, 2250)
+            self.expect(watches, 3000)
             for stream in range(25):
                 subscribe([f"c{stream}-{number}" for number in range(15)])
-            self.expect(watches, 2625)
+            self.expect(watches, 3375)
             greedy = subscribe(["one-more"])
             self.expect(lambda: greedy.status, CODE.RESOURCE_EXHAUSTED)
             self.expect_ports(subscribe(["frugal"], token=MANAGER), "frugal", [82])

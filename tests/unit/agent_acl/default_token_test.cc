@@ -10,9 +10,9 @@ namespace {
 /// Records the request it receives.
 class Next final : public api::HttpServer::Handler {
  public:
-  Task<api::Response> handle(api::Request request) override {
+  Task<api::Response> handle(api::Request&& request) override {
     seen = std::move(request);
-    co_return api::Response{};
+    return at_once(api::Response{});
   }
   std::uint64_t body_limit(const api::Request&) const override { return 0; }
   api::Response body_too_large(const api::Request&, std::uint64_t) const override { return {}; }

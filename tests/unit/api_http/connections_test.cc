@@ -183,15 +183,25 @@ TEST(Connections, without_a_request_are_closed_after_the_idle_timeout_in_real_ti
   EXPECT_TRUE(client.closed());
 }
 
+/// Leaves a second request unfinished, so that the connection is not idle.
+void keep_busy(TestClient& client) { ASSERT_EQ(client.ask(get("/") + "GET").status, 200); }
+
+TEST(Connections, that_are_idle_make_room_for_a_new_one_in_real_time) {
+  TestServer server({.connections_per_client_max = 1});
+  server.answer_text("/", "x");
+  TestClient idle(server.port());
+  ASSERT_EQ(idle.ask(get("/")).status, 200);
+  EXPECT_EQ(TestClient(server.port()).ask(get("/")).status, 200);
+  EXPECT_TRUE(idle.closed());
+}
+
 // CVE-2020-7219
 TEST(Connections, over_the_limit_of_their_address_get_a_raw_429_and_are_closed) {
-  TestServer server;
+  TestServer server({.header_timeout_ms = 0});
   server.answer_text("/", "x");
   std::vector<std::unique_ptr<TestClient>> clients;
-  for (int i = 0; i < 200; ++i) {
-    clients.push_back(std::make_unique<TestClient>(server.port()));
-    ASSERT_EQ(clients.back()->ask(get("/")).status, 200);
-  }
+  for (int i = 0; i < 200; ++i)
+    keep_busy(*clients.emplace_back(std::make_unique<TestClient>(server.port())));
   TestClient refused(server.port());
   refused.send(get("/"));
   EXPECT_TRUE(refused.rest().starts_with("HTTP/1.1 429 Too Many Requests\r\n"));
@@ -204,14 +214,15 @@ TEST(Connections, over_the_limit_of_their_address_get_a_raw_429_and_are_closed) 
 TEST(Connections, far_over_the_limit_are_all_told_why) {
   HttpLimits limits;
   limits.connections_per_client_max = 1;
+  limits.header_timeout_ms = 0;
   TestServer server(limits);
   server.answer_text("/", "x");
   TestClient served(server.port());
-  ASSERT_EQ(served.ask(get("/")).status, 200);
+  keep_busy(served);
   std::vector<std::unique_ptr<TestClient>> crowd;
   for (int i = 0; i < 300; ++i) crowd.push_back(std::make_unique<TestClient>(server.port()));
   for (const auto& client : crowd) EXPECT_EQ(client->reply().status, 429);
-  EXPECT_EQ(served.ask(get("/")).status, 200);
+  EXPECT_EQ(served.ask(get("/").substr(3)).status, 200);
 }
 
 TEST(Connections, that_ask_for_much_ahead_let_others_have_their_turn) {

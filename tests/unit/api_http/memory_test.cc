@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "api/http/body_stream.h"
+#include "api/http/transport.h"
 #include "base/run/sharing/memory_budget.h"
 #include "tests/unit/api_http/test_server.h"
 
@@ -56,16 +57,18 @@ TEST_F(HttpMemory, large_holder_sends_its_bodies_one_by_one_and_all_are_answered
   const std::string request = put("/", std::string(size, 'x'));
   TestClient first(server.port());
   first.send(request.substr(0, request.size() - 1));
-  ASSERT_TRUE(server.eventually([&] { return client->held_bytes.value() == size - 1; }));
+  ASSERT_TRUE(server.eventually(
+      [&] { return client->held_bytes.value() == Transport::plain_bytes + size - 1; }));
   TestClient second(server.port());
   const std::jthread sender([&] { second.send(request); });
-  ASSERT_TRUE(server.eventually([&] { return client->held_bytes.value() > size; }));
+  ASSERT_TRUE(server.eventually(
+      [&] { return client->held_bytes.value() > 2 * Transport::plain_bytes + size; }));
   EXPECT_EQ(TestClient(server.port()).ask(put("/", "small")).body, "ok");
   EXPECT_EQ(server.requests, 1) << "the second body waits for the first";
   first.send("x");
   EXPECT_EQ(first.reply().body, "ok");
   EXPECT_EQ(second.reply().body, "ok");
-  EXPECT_TRUE(server.eventually([&] { return budget.held.value() == 0; }));
+  EXPECT_TRUE(server.eventually([&] { return budget.held.value() == 2 * Transport::plain_bytes; }));
 }
 
 TEST_F(HttpMemory, text_stream_counts_for_its_client_until_it_is_sent) {

@@ -128,11 +128,11 @@ void TestServer::answer_parked(std::string body) {
   });
 }
 
-Task<Response> TestServer::handle(Request request) {
+Task<Response> TestServer::handle(Request&& request) {
   requests += 1;
   const auto found = answers_.find(request.path);
-  if (found == answers_.end()) co_return text(404, "nothing at " + request.path);
-  co_return co_await found->second(std::move(request));
+  if (found == answers_.end()) return at_once(text(404, "nothing at " + request.path));
+  return found->second(std::move(request));
 }
 
 Response TestServer::body_too_large(const Request&, std::uint64_t declared_bytes) const {

@@ -57,7 +57,7 @@ class TestServer final : public HttpServer::Handler {
   int parked_destroyed = 0;  ///< Loop's thread.
   std::atomic<int> requests = 0;
 
-  Task<Response> handle(Request request) override;
+  Task<Response> handle(Request&& request) override;
   std::uint64_t body_limit(const Request&) const override { return body_max; }
   Response body_too_large(const Request& head, std::uint64_t declared_bytes) const override;
 

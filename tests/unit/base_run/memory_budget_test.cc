@@ -17,18 +17,29 @@ TEST(MemoryBudget, grows_with_the_limit) {
 }
 
 TEST(MemoryBudget, closes_only_as_many_stuck_connections_of_the_largest_holder_as_it_must) {
-  const MemoryHolder holders[] = {{.client_bytes = 20 * mib, .bytes = 20 * mib, .stuck_for = 1h},
-                                  {.client_bytes = 90 * mib, .bytes = 50 * mib},
-                                  {.client_bytes = 90 * mib, .bytes = 15 * mib, .stuck_for = 1h},
-                                  {.client_bytes = 90 * mib, .bytes = 25 * mib, .stuck_for = 1h}};
+  const MemoryHolder holders[] = {{20 * mib, 20 * mib, 20 * mib, 1h},
+                                  {90 * mib, 50 * mib, 50 * mib},
+                                  {90 * mib, 15 * mib, 15 * mib, 1h},
+                                  {90 * mib, 25 * mib, 25 * mib, 1h}};
   const auto closed = [&](std::int64_t budget) {
     return connections_to_close(
-        holders, {.budget = budget, .held = 110 * mib, .largest_client_bytes = 90 * mib});
+        holders,
+        {.budget = budget, .ceiling = budget, .held = 110 * mib, .largest_client_bytes = 90 * mib});
   };
   EXPECT_EQ(closed(110 * mib), Positions());
   EXPECT_EQ(closed(100 * mib), Positions({3}));
   EXPECT_EQ(closed(60 * mib), Positions({3, 2}));
   EXPECT_EQ(closed(10 * mib), Positions({3, 2, 1}));
+}
+
+TEST(MemoryBudget, closes_the_resting_connections_of_a_leak_and_not_those_of_a_smaller_reader) {
+  const MemoryHolder holders[] = {
+      {40 * mib, 40 * mib, 40 * mib},
+      {.client_bytes = 60 * mib, .bytes = 30 * mib},
+      {.client_bytes = 60 * mib, .bytes = 30 * mib, .is_resting = true}};
+  EXPECT_EQ(connections_to_close(holders, {60 * mib, 60 * mib, 100 * mib, 60 * mib}), Positions());
+  EXPECT_EQ(connections_to_close(holders, {20 * mib, 20 * mib, 100 * mib, 60 * mib}),
+            Positions({2}));
 }
 
 class Connections : public testing::Test {
@@ -66,16 +77,18 @@ TEST_F(Connections, hold_back_and_then_close_only_the_client_that_does_not_read)
   EXPECT_EQ(budget.held.value(), mib / 2);
 }
 
-TEST_F(Connections, close_the_largest_holder_even_if_a_client_without_connections_holds_more) {
-  const auto agent = ClientAccounts::of_process().open("agent");
-  agent->unsent_bytes.add(300 * mib);
-  const HeldMemory much(careless.connection, MemoryUse::output, 100 * mib);
+TEST_F(Connections, do_not_pay_for_a_client_that_holds_more_through_an_agent) {
+  const auto leak = ClientAccounts::of_process().open("leak");
+  const HeldMemory much(leak, MemoryUse::input, 90 * mib);
+  const HeldMemory list(quiet.connection, MemoryUse::output, 20 * mib);
   loop.run_ready();
-  EXPECT_TRUE(careless.is_closed);
-  agent->unsent_bytes.add(-300 * mib);
+  EXPECT_FALSE(quiet.is_closed);
+  EXPECT_FALSE(budget.is_large_holder(*quiet.connection->flow().account));
+  EXPECT_FALSE(budget.check_room(*leak));
 }
 
 TEST_F(Connections, let_the_requests_run_whose_input_spends_the_budget) {
+  careless.connection->set_idle_at(Occupant::pinned);  // As while a request is being handled.
   const HeldMemory input(careless.connection, MemoryUse::input, 200 * mib);
   loop.run_ready();
   EXPECT_TRUE(budget.is_large_holder(*careless.connection->flow().account));

@@ -123,6 +123,12 @@ const Cause causes[] = {
            .was_memory_spent = true, .largest_holder = "10.0.0.7", .largest_holder_bytes = 512};
      },
      "The largest holder was 10.0.0.7, with 512 B."},
+    {"client_fills_pool", "s2",
+     [](Facts& f) { f.nodes[1].crowded_pools = {{"streams", "a.setting", 200, "etcd:app", 160}}; },
+     "the client etcd:app holds 160 of the 200 streams (a.setting)"},
+    {"client_fills_jobs", "",
+     [](Facts& f) { f.state.job_owners = {{1000, 800, 700}, {}, "10.0.0.7"}; },
+     "10.0.0.7 has created 700 of the 1000 jobs"},
     {"client_dominates", "s2",
      [](Facts& f) { f.nodes[1].clients = {.dominant = "etcd:batch", .dominant_cpu = 0.85}; },
      "the client etcd:batch, which uses 85% of a core"},

@@ -30,12 +30,12 @@ constexpr KeyRule http_keys[] = {
     {"limits.http_max_blocking_conns_per_client",
      CONCLAVE_FIELD(http_max_blocking_conns_per_client),
      "Conclave only: maximum number of connections from one IP address that are used for blocking "
-     "queries or streams; further queries are refused with 429. A higher "
+     "queries or streams; beyond it, the client with the most is evicted or gets 429. A higher "
      "limits.http_max_conns_per_client applies instead. 0: no limit",
      Range{0, 1 << 30}, reloads},
     {"limits.http_max_conns_per_client", CONCLAVE_FIELD(http_max_conns_per_client),
      "maximum number of connections from one IP address, not counting those of blocking queries; "
-     "further ones are refused with 429. 0: no limit",
+     "beyond it, an idle one is closed, or else the client with the most gets 429. 0: no limit",
      Range{0, 1 << 30}, reloads},
     {"limits.https_handshake_timeout", CONCLAVE_FIELD(https_handshake_timeout),
      "how long a client may take for the TLS handshake", Range{1ms}},

@@ -6,6 +6,8 @@
 #include "base/run/log.h"
 #include "base/run/metric_families.h"
 #include "base/run/metric_totals.h"
+#include "base/run/sharing/memory_budget.h"
+#include "base/run/sharing/pool.h"
 
 namespace conclave::cli {
 namespace {
@@ -31,6 +33,28 @@ JobSpec node_metrics_job(const AgentConfig& config, Metrics& metrics,
     return id.empty() ? cluster_id_poll_period : Metrics::interval;
   };
   return {.name = "node_metrics", .delay = update(), .run = JobSpec::Function(update)};
+}
+
+JobSpec client_metrics_job(Metrics& metrics) {
+  Gauge& size = metrics.gauge("conclave.clients.memory_budget_bytes",
+                              "Memory that clients may make this node hold");
+  Gauge& held =
+      metrics.gauge("conclave.clients.memory_bytes",
+                    "Memory held for clients: connections, unsent output, requests and watches");
+  Counter& closed = metrics.counter("conclave.clients.closed_for_memory",
+                                    "Connections closed because the budget was spent");
+  Counter& evicted = metrics.counter(
+      "conclave.clients.evicted",
+      "Connections, calls and watches that a full pool took from its largest holders");
+  const auto update = [&size, &held, &closed, &evicted] {
+    const MemoryBudget& budget = MemoryBudget::of_process();
+    size.set(static_cast<double>(budget.bytes()));
+    held.set(static_cast<double>(budget.held.value()));
+    closed.add(static_cast<std::uint64_t>(budget.closed_connections.value()) - closed.value());
+    evicted.add(evicted_slots() - evicted.value());
+    return JobResult();
+  };
+  return {.name = "client_metrics", .period = std::chrono::seconds(1), .run = update};
 }
 
 }  // namespace conclave::cli

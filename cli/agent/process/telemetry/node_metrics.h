@@ -14,4 +14,7 @@ namespace conclave::cli {
 JobSpec node_metrics_job(const AgentConfig& config, Metrics& metrics,
                          std::function<std::string()> cluster_id);
 
+/// Exports the state of the memory budget and of the pools.
+JobSpec client_metrics_job(Metrics& metrics);
+
 }  // namespace conclave::cli

@@ -1,4 +1,4 @@
-// Rules about the clients that press on a server.
+// Rules about the clients that press on a node.
 
 #include <fmt/format.h>
 
@@ -25,6 +25,32 @@ Cases memory_budget_spent(const Facts& facts) {
         {node.name, {bytes_in_words(static_cast<double>(clients.memory_budget_bytes)), holder}});
   }
   return cases;
+}
+
+Cases client_fills_pool(const Facts& facts) {
+  Cases cases;
+  for (const NodeFacts& node : facts.nodes) {
+    std::string holdings;
+    const std::string* named = nullptr;
+    for (const api::CrowdedPool& pool : node.crowded_pools) {
+      if (named != nullptr) holdings += ", and ";
+      if (named == nullptr || *named != pool.client)
+        holdings +=
+            "the client " + (pool.client.empty() ? "on the UNIX socket" : pool.client) + " holds ";
+      named = &pool.client;
+      holdings += fmt::format("{} of the {} {}", pool.held, pool.size, pool.name);
+      if (!pool.setting.empty()) holdings += " (" + pool.setting + ")";
+    }
+    if (!holdings.empty()) cases.push_back({node.name, {holdings}});
+  }
+  return cases;
+}
+
+Cases client_fills_jobs(const Facts& facts) {
+  const JobOwners& owners = facts.state.job_owners;
+  return only_if(
+      owners.share.is_crowded() && !owners.largest.empty(),
+      {owners.largest, std::to_string(owners.share.largest), std::to_string(owners.share.size)});
 }
 
 Cases client_dominates(const Facts& facts) {
@@ -57,6 +83,14 @@ constexpr Rule client_table[] = {
      "Make that client read its responses and events, or raise limits.memory_budget_bytes and "
      "reload.",
      "conclave operator clients list -sort=memory"},
+    {"client_fills_pool", Severity::warning, Kind::node, client_fills_pool,
+     "At {0}, {1}. At the limit, that client is refused or evicted.",
+     "Restart that client if it leaks. Otherwise raise the limit, if one is named.",
+     "conclave operator clients list -sort=memory"},
+    {"client_fills_jobs", Severity::warning, Kind::cluster, client_fills_jobs,
+     "The client {1} has created {2} of the {3} jobs of `once`. At the limit, it gets no new ones.",
+     "Give all runs of a job the same name, and forget the unused jobs.",
+     "conclave once -forget NAME"},
     {"client_dominates", Severity::warning, Kind::node, client_dominates,
      "{0} has been saturated for over 30 s, mostly by the client {1}, which uses {2}% of a core.",
      "Fix that client, or limit it.", "conclave operator clients limit -cpu=10% -for=1h {1}"},

@@ -200,7 +200,8 @@ constexpr Rule node_table[] = {
      "Delete keys there, or raise the quota on all servers and reload.", "conclave reload"},
     {"connections_refused", Severity::warning, Kind::node, each_node<connections_refused>,
      "{0} has refused {1} in the last minute, because their client address had reached "
-     "limits.http_max_conns_per_client or limits.http_max_blocking_conns_per_client.",
+     "limits.http_max_conns_per_client or limits.http_max_blocking_conns_per_client, or the node "
+     "its open file limit.",
      "The node's log names the address and the limit. Fix that client, or raise the limit and "
      "reload.",
      "journalctl -u {unit}"},

@@ -20,6 +20,8 @@ namespace {
 
 /// Of the lease that the server grants if the request names none.
 constexpr std::int64_t default_lease_ttl = 60;
+/// About what the coroutines of a waiting call take.
+constexpr std::size_t candidate_bytes = 5 << 10;
 constexpr std::size_t settled_claims_max = 4096;
 
 /// In etcd these services are clients of the others, so their errors lose their codes. UNAVAILABLE
@@ -169,6 +171,8 @@ Task<GrpcResult<ResponseHeader>> await_turn(Call* call, const LeaderKey* own, co
 }
 
 Task<GrpcResult<CampaignResponse>> take_turn(Call* call, CampaignRequest request, bool is_lock) {
+  const HeldMemory frames(call->grpc.exchange().request.connection, MemoryUse::input,
+                          candidate_bytes);
   // A cancelled call must still find its key and delete it. await_change() ends its wait.
   call->client.requester.cancellation = {};
   const auto candidate = co_await enter_queue(call, std::move(request), !is_lock);

@@ -246,11 +246,12 @@ constexpr Method method_table[] = {
     {"/etcdserverpb.Auth/RoleRevokePermission", "auth/role/revoke", with_request<revoke_permission>,
      Urgency::write, true},
 
-    {"/v3lockpb.Lock/Lock", "lock/lock", with_request<lock>, Urgency::write, true},
+    {"/v3lockpb.Lock/Lock", "lock/lock", with_request<lock>, Urgency::write, true, Shape::unary,
+     true},
     {"/v3lockpb.Lock/Unlock", "lock/unlock", with_request<unlock>, Urgency::write, true},
 
     {"/v3electionpb.Election/Campaign", "election/campaign", with_request<campaign>, Urgency::write,
-     true},
+     true, Shape::unary, true},
     {"/v3electionpb.Election/Proclaim", "election/proclaim", with_request<proclaim>, Urgency::write,
      true},
     {"/v3electionpb.Election/Leader", "election/leader", with_request<leader>, Urgency::read,

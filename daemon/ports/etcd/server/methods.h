@@ -21,6 +21,7 @@ struct Method {
   /// It counts against the rate of writes, is always audited, and has the size limit of a write.
   bool is_write;
   Shape shape = Shape::unary;
+  bool waits = false;  ///< It waits in line for a lock or an election.
 };
 
 std::span<const Method> methods();

@@ -6,6 +6,7 @@
 
 #include "api/http2/server.h"
 #include "api/rest/origins.h"
+#include "base/run/sharing/memory_budget.h"
 #include "base/run/sleep.h"
 #include "daemon/core/request/contact.h"
 #include "daemon/core/request/path.h"
@@ -25,9 +26,7 @@ constexpr std::size_t message_overhead_bytes = 512 << 10;
 constexpr Nanos readiness_poll_interval = std::chrono::milliseconds(500);
 
 /// Streams, and the calls that wait for a lock or an election.
-bool may_last(const Method& method) {
-  return method.shape != Shape::unary || method.path.starts_with("/v3");
-}
+bool may_last(const Method& method) { return method.shape != Shape::unary || method.waits; }
 
 /// Keep-alives and probes. The changes of members are urgent too, but they cost more.
 bool is_vital_call(const Method& method) {
@@ -58,8 +57,8 @@ std::size_t Port::message_bytes_max() const {
          message_overhead_bytes;
 }
 
-Task<api::Response> Port::handle(api::Request request) {
-  co_return api::serve_exchange(services_.keyspace.context.loop, serve_, std::move(request));
+Task<api::Response> Port::handle(api::Request&& request) {
+  return at_once(api::serve_exchange(services_.keyspace.context.loop, serve_, std::move(request)));
 }
 
 /// Room for base64.
@@ -208,6 +207,17 @@ std::optional<GrpcStatus> Port::admit_call(const Method& method, Call& call) {
   call.audit = std::move(audit);
   requester.audit = call.audit.entry();
   if (refusal) return status_of(refusal->error);
+  if (const auto& connection = call.grpc.exchange().request.connection) {
+    if (connection->is_surplus()) {
+      return GrpcStatus{GrpcCode::resource_exhausted,
+                        "this client has too many connections (etcd.max_conns_per_client)"};
+    }
+    if (is_vital_call(method) && method.shape == Shape::bidi_stream) connection->note_lease();
+  }
+  if (may_last(method) && !is_vital_call(method)) {
+    const auto room = MemoryBudget::of_process().check_room(*requester.flow.account);
+    if (!room) return GrpcStatus{GrpcCode::resource_exhausted, room.error().message};
+  }
   if (!call.needs_leader) return std::nullopt;
   const ReadinessFacts facts = readiness_facts(context.replica, false);
   if (!hears_leader(facts)) return status_of(EtcdError::no_leader);

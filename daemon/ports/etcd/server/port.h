@@ -24,7 +24,7 @@ class Port final : public api::DuplexHandler {
   /// `own_names`: the host names under which browsers may reach this server (api/rest/origins.h).
   Port(Services services, std::vector<std::string> own_names);
 
-  Task<api::Response> handle(api::Request request) override;
+  Task<api::Response> handle(api::Request&& request) override;
   std::uint64_t body_limit(const api::Request& head) const override;
   api::Response body_too_large(const api::Request& head,
                                std::uint64_t declared_bytes) const override;

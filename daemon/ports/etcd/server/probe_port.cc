@@ -25,10 +25,10 @@ ProbePort::ProbePort(Keyspace& keyspace, std::vector<std::string> own_names)
         return serve_probe(&keyspace_, std::move(exchange), MetricsAccess::open);
       }) {}
 
-Task<api::Response> ProbePort::handle(api::Request request) {
+Task<api::Response> ProbePort::handle(api::Request&& request) {
   if (api::is_rebound(request, own_names_))
-    co_return probe_refusal(403, "requests from pages of other web sites are refused\n");
-  co_return api::serve_exchange(keyspace_.context.loop, serve_, std::move(request));
+    return at_once(probe_refusal(403, "requests from pages of other web sites are refused\n"));
+  return at_once(api::serve_exchange(keyspace_.context.loop, serve_, std::move(request)));
 }
 
 api::Response ProbePort::body_too_large(const api::Request&, std::uint64_t) const {

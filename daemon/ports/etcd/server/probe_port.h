@@ -19,7 +19,7 @@ class ProbePort final : public api::HttpServer::Handler {
   /// `own_names`: the host names under which browsers may reach this server (api/rest/origins.h).
   ProbePort(Keyspace& keyspace, std::vector<std::string> own_names);
 
-  Task<api::Response> handle(api::Request request) override;
+  Task<api::Response> handle(api::Request&& request) override;
   std::uint64_t body_limit(const api::Request&) const override { return 0; }
   api::Response body_too_large(const api::Request& head,
                                std::uint64_t declared_bytes) const override;

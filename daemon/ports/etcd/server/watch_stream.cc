@@ -160,7 +160,7 @@ Task<GrpcResult<void>> WatchStream::create(WatchCreateRequest request) {
   } else if (request.watch_id != 0 && watches_.contains(request.watch_id)) {
     refuse("mvcc: duplicate watch ID provided on the WatchStream");
   } else if (watches_.size() == watches_max ||
-             MemoryBudget::of_process().is_large_holder(*call_.client.requester.flow.account)) {
+             !MemoryBudget::of_process().check_room(*call_.client.requester.flow.account)) {
     refuse(status_of(EtcdError::too_many_requests).message);
   } else {
     begin_watch(request);

@@ -8,6 +8,7 @@
 
 #include "api/zookeeper/subject.h"
 #include "base/run/sharing/client_account.h"
+#include "base/run/sharing/scheduler.h"
 #include "daemon/ports/zookeeper/server/port_group.h"
 
 namespace conclave::daemon::zookeeper {
@@ -20,6 +21,8 @@ constexpr std::size_t word_burst_bytes = 32 << 10;
 /// The kernel would otherwise take megabytes for each client that does not read. No budget counts
 /// them, and when the host's TCP memory runs out, all its connections suffer.
 constexpr int kernel_unsent_bytes_max = 128 << 10;
+/// About what a connection takes besides its transport, requests and watches.
+constexpr std::int64_t session_overhead_bytes = 2 << 10;
 
 }  // namespace
 
@@ -27,9 +30,7 @@ ClientSocket::ClientSocket(Port& port, int descriptor, const std::string& addres
                            std::uint16_t client_port, const ListenerTls* tls)
     : port_(port),
       transport_(*port.readiness_, descriptor, tls, tls == port.group().setting().optional_tls),
-      place_(address,
-             static_cast<std::uint32_t>(port.connections_.options().connections_per_client_max),
-             api::ClientPool::zookeeper),
+      address_(address),
       client_port_(client_port),
       accepted_at_(port.host_.now()) {}
 
@@ -41,15 +42,33 @@ auto ClientSocket::resuming(void (ClientSocket::*step)()) {
   };
 }
 
-void ClientSocket::start() {
-  ::setsockopt(transport_.descriptor(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kernel_unsent_bytes_max,
-               sizeof kernel_unsent_bytes_max);
-  counted_ = std::make_shared<ClientConnection>(port_.loop_.executor(), address(),
+bool ClientSocket::take_place() {
+  counted_ = std::make_shared<ClientConnection>(port_.loop_.executor(), address_,
                                                 [weak = weak_from_this()] {
                                                   if (const auto self = weak.lock()) self->close();
                                                 });
-  if (transport_.is_encrypted()) return transport_.wait_to_read(resuming(&ClientSocket::handshake));
+  counted_->belong_to(address_);  // A client opens its session before it can name itself.
+  counted_->note_lease();
+  const auto size =
+      static_cast<std::size_t>(port_.connections_.options().connections_per_client_max);
+  return counted_->enter(
+      {"ZooKeeper connections", size, address_, "zookeeper.max_conns_per_client"},
+      SlotClaim::anonymous);
+}
+
+void ClientSocket::start() {
+  ::setsockopt(transport_.descriptor(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kernel_unsent_bytes_max,
+               sizeof kernel_unsent_bytes_max);
+  count_holdings({});
+  if (transport_.is_encrypted())
+    return transport_.wait_to_read(resuming(&ClientSocket::await_handshake_turn));
   await_input();
+}
+
+void ClientSocket::await_handshake_turn() {
+  Scheduler::of(port_.loop_.executor())
+      .enqueue(counted_->handshake_flow(),
+               [step = resuming(&ClientSocket::handshake)] { step({}); });
 }
 
 void ClientSocket::handshake() {
@@ -57,9 +76,9 @@ void ClientSocket::handshake() {
     case TlsSocket::Status::done:
       return read();
     case TlsSocket::Status::wants_to_read:
-      return transport_.wait_to_read(resuming(&ClientSocket::handshake));
+      return transport_.wait_to_read(resuming(&ClientSocket::await_handshake_turn));
     case TlsSocket::Status::wants_to_write:
-      return transport_.wait_to_write(resuming(&ClientSocket::handshake));
+      return transport_.wait_to_write(resuming(&ClientSocket::await_handshake_turn));
     case TlsSocket::Status::failed:
       port_.warn(address(), "its TLS handshake failed; the debug log has the reason");
       return close();
@@ -131,7 +150,8 @@ void ClientSocket::count_holdings(const Holdings& held) {
   const auto count = [](std::size_t number) { return static_cast<std::int64_t>(number); };
   counted_->hold(MemoryUse::output,
                  count(held.output_bytes + sending_.size()) - counted_->unsent_bytes());
-  counted_->hold(MemoryUse::input, count(held.other_bytes) - counted_->input_bytes());
+  counted_->hold(MemoryUse::input, transport_.overhead_bytes() + session_overhead_bytes +
+                                       count(held.other_bytes) - counted_->input_bytes());
   if (watches_ == 0 && held.watches == 0) return;
   if (watching_ != nullptr) watching_->watches.add(-watches_);
   watching_ = counted_->flow().account;
@@ -180,7 +200,6 @@ void ClientSocket::close() {
   transport_.close();
   count_holdings({});
   counted_->detach();
-  place_.leave();
   const auto self = shared_from_this();
   port_.sockets_.erase(this);
 }

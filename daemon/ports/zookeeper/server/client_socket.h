@@ -10,7 +10,6 @@
 #include <string>
 #include <string_view>
 
-#include "api/http/client_table.h"
 #include "api/http/transport.h"
 #include "base/run/sharing/client_connection.h"
 #include "daemon/ports/zookeeper/connection/connection.h"
@@ -26,12 +25,13 @@ class ClientSocket : public std::enable_shared_from_this<ClientSocket> {
   ClientSocket(Port& port, int descriptor, const std::string& address, std::uint16_t client_port,
                const ListenerTls* tls);
 
-  /// Returns false if the client's address has too many connections.
-  bool is_within_limit() const { return place_.is_free(); }
+  /// Returns false if the client's address has too many connections, or descriptors are short.
+  bool take_place();
+  bool has_descriptor_slot() const { return counted_->has_descriptor_slot(); }
   void start();
   void close();
 
-  const std::string& address() const { return place_.address(); }
+  const std::string& address() const { return address_; }
   std::uint16_t client_port() const { return client_port_; }
   Nanos accepted_at() const { return accepted_at_; }
   /// Returns nullptr before the first frame, and if the client sent a four-letter word.
@@ -39,6 +39,7 @@ class ClientSocket : public std::enable_shared_from_this<ClientSocket> {
 
  private:
   auto resuming(void (ClientSocket::*step)());
+  void await_handshake_turn();
   void handshake();
   void await_input();
   void read();
@@ -52,13 +53,13 @@ class ClientSocket : public std::enable_shared_from_this<ClientSocket> {
 
   Port& port_;
   api::Transport transport_;
-  api::ClientPlace place_;
+  const std::string address_;
   const std::uint16_t client_port_;
   const Nanos accepted_at_;
   std::string first_bytes_;
   std::shared_ptr<Connection> connection_;
   std::shared_ptr<WordResponse> response_;
-  std::shared_ptr<ClientConnection> counted_;  ///< nullptr before start().
+  std::shared_ptr<ClientConnection> counted_;  ///< nullptr before take_place().
   std::shared_ptr<ClientAccount> watching_;    ///< The account that counts `watches_`.
   std::int64_t watches_ = 0;
   std::string sending_;

@@ -118,9 +118,11 @@ void Port::admit(const std::shared_ptr<const ListenerTls>& tls, Descriptor accep
   if (is_stopping_) return;
   const auto socket = std::make_shared<ClientSocket>(*this, accepted.release(), address_text(peer),
                                                      port_of(peer), tls.get());
-  if (!socket->is_within_limit()) {
+  if (!socket->take_place()) {
     return host_.note_drop(Client::at(socket->address()), Drop::limit,
-                           "its address has reached zookeeper.max_conns_per_client");
+                           socket->has_descriptor_slot()
+                               ? "its address has reached zookeeper.max_conns_per_client"
+                               : "this server is near its open file limit");
   }
   sockets_.emplace(socket.get(), socket);
   socket->start();

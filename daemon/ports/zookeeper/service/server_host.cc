@@ -242,10 +242,9 @@ MemoryDemands ServerHost::memory_of(const Client& client) const {
   const MemoryBudget& budget = MemoryBudget::of_process();
   const ClientAccount* const account = client.flow.account.get();
   if (account == nullptr || !budget.is_large_holder(*account)) return {};
-  // A client whose memory is mostly replies frees it by reading, so its watches are not refused.
   return {.must_read_first = budget.holds_back(*account),
           .must_send_less = true,
-          .has_too_many_watches = account->held_bytes.value() > 2 * account->unsent_bytes.value()};
+          .has_too_many_watches = !budget.check_room(*account)};
 }
 
 std::size_t ServerHost::list_bytes_max() const {

@@ -12,7 +12,7 @@ import tempfile
 import time
 import unittest
 
-from cluster import Cluster
+from cluster import Cluster, eventually
 from server_process import START_DEADLINE_S, ServerProcess, binary, wait_until
 
 RUNNERS = ("lock", "lock -n=2", "lock -fair", "elect", "once -per=366d", "limit -per=1h",
@@ -164,14 +164,14 @@ class ConnectionLimits(JobTest):
 
     def test_watchers_leave_room_for_other_clients(self):
         self.serve(http_max_conns_per_client=10, http_max_blocking_conns_per_client=60)
-        # As Prometheus does: half are idle after their first query, and half wait.
+        # As Prometheus does: each asks without an index, and then waits.
         for number in range(60):
             watcher = self.ask(f"/v1/health/service/s{number}?wait=2m")
             answer = watcher.getresponse()
             self.assertEqual((answer.status, answer.read()), (200, b"[]"))
-            if number % 2:
-                watcher.request("GET", f"/v1/health/service/s{number}?wait=2m"
-                                       f"&index={answer.headers['X-Consul-Index']}")
+            watcher.request("GET", f"/v1/health/service/s{number}?wait=2m"
+                                   f"&index={answer.headers['X-Consul-Index']}")
+        eventually(lambda: self.server.parked_queries() >= 60, "the watchers do not wait")
         refused = self.ask("/v1/kv/a?index=1").getresponse()
         self.assertEqual(refused.status, 429)
         self.assertIn(b"limits.http_max_blocking_conns_per_client is 60", refused.read())
@@ -186,6 +186,8 @@ class ConnectionLimits(JobTest):
         others = []
         while (answer := (other := self.ask("/v1/status/leader")).getresponse()).status == 200:
             answer.read()
+            # An unfinished request keeps the connection from being evicted as idle.
+            other.request("PUT", "/v1/kv/slow", headers={"Content-Length": "1"})
             others.append(other)
         self.assertIn("limits.http_max_conns_per_client is 20",
                       self.server.run("lock", "new", "true").stderr)
