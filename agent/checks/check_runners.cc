@@ -342,7 +342,8 @@ void CheckRunners::start_periodic(Entry& entry, Probe probe, Nanos interval) {
   auto runner = std::make_shared<PeriodicRunner>(loop_, times, thresholds_of(*entry.definition),
                                                  std::move(probe), publisher(entry.definition->id));
   entry.runner = runner;
-  runner->start();
+  const std::string& service = local_.image().checks.at(entry.definition->id).check.service_name;
+  runner->start(service.empty() ? "node" : "service:" + service);
 }
 
 Result<void> CheckRunners::report(const std::string& id, CheckStatus status, std::string output) {

@@ -26,6 +26,7 @@ void ClusterProbes::start(const std::string& key, api::CheckDefinition check,
   const auto times =
       checks_.run_times(check.interval, !inherited && status == CheckStatus::critical);
   const Thresholds thresholds = thresholds_of(check);
+  std::string owner = check.name;
   Probe probe = checks_.network_probe(std::make_shared<api::CheckDefinition>(std::move(check)));
   if (probe == nullptr) return;
   probe = std::bind_front(probe_with_doubt, std::move(probe), std::move(doubt));
@@ -33,7 +34,7 @@ void ClusterProbes::start(const std::string& key, api::CheckDefinition check,
                                                        std::move(publish));
   if (inherited) runner->assume(*inherited);
   runners_.emplace(key, runner);
-  runner->start();
+  runner->start(std::move(owner));
 }
 
 Task<CheckResult> ClusterProbes::run_once(api::CheckDefinition check) {

@@ -22,6 +22,7 @@ api::ClientRequest request_of(const api::CheckDefinition& check, std::uint64_t o
   request.body = check.body;
   request.timeout = timeout_of(check, network_timeout);
   request.body_bytes_max = std::max(output_max, read_bytes_max);
+  request.body_tail_bytes = output_max;
   request.redirects_max = check.disable_redirects ? 0 : redirects_max;
   request.patient = true;
   request.status_decides = true;
@@ -56,13 +57,11 @@ Task<CheckResult> probe_http(Loop& loop, std::shared_ptr<const api::CheckDefinit
   const std::string method = request.method;
   Result<api::ClientResponse> response = co_await api::http_call(loop, std::move(request));
   if (!response) co_return critical(response.error().message, is_silence(response.error()));
-  std::string body = std::move(response->body);
-  if (body.size() > output_max) body.erase(0, body.size() - output_max);
   std::string status = std::to_string(response->status);
   if (!response->reason.empty()) status += " " + response->reason;
   co_return CheckResult{status_of(response->status), "HTTP " + method + " " +
                                                          api::without_password(check->http) + ": " +
-                                                         status + " Output: " + body};
+                                                         status + " Output: " + response->body};
 }
 
 }  // namespace conclave::agent

@@ -31,12 +31,14 @@ class PeriodicRunner : public std::enable_shared_from_this<PeriodicRunner> {
 
   /// Counts the thresholds from this status. Otherwise the first result takes effect at once.
   void assume(CheckStatus status) { damper_.judge(status); }
-  void start();
+  /// Each run takes a slot of the pool of probes for `owner`, a service or a node, and waits while
+  /// that is refused.
+  void start(std::string owner = {});
   /// A running probe is not interrupted, but its result is dropped.
   void stop();
 
  private:
-  static Task<void> run(std::shared_ptr<PeriodicRunner> self);
+  static Task<void> run(std::shared_ptr<PeriodicRunner> self, std::string owner);
 
   Loop& loop_;
   const Times times_;

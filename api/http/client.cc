@@ -121,6 +121,7 @@ Task<Result<ClientResponse>> read_response(ConnectionPtr connection, const Clien
   const auto buffer = std::make_unique_for_overwrite<char[]>(read_bytes);
   auto parser = std::make_unique<ResponseParser>(request->body_bytes_max, request->method == "HEAD",
                                                  request->body_sink);
+  parser->keep_only_tail(request->body_tail_bytes);
   Result<bool> complete = false;
   while (complete && !*complete) {
     const Result<std::size_t> size = co_await connection->read_some({buffer.get(), read_bytes});

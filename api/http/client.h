@@ -41,6 +41,8 @@ struct ClientRequest {
   std::function<Result<void>(std::string_view)> body_sink = {};
   Nanos timeout{std::chrono::seconds(10)};
   std::uint64_t body_bytes_max = 64ull << 20;  ///< The rest is dropped, and `truncated` set.
+  std::uint64_t body_tail_bytes =
+      ~0ull;  ///< Only so many of the last bytes that were read are kept.
   std::uint32_t redirects_max = 0;
   bool redirects_leave_host = true;  ///< False: one to another host is an error (ports may differ).
   bool redirects_leave_tls = true;   ///< False: one from https to http is an error.

@@ -194,10 +194,13 @@ void ResponseParser::keep(std::string_view bytes) {
     if (const Result<void> taken = sink_(bytes); !taken) refuse(taken.error().message);
     return;
   }
-  const std::uint64_t kept = std::min<std::uint64_t>(response_.body.size(), body_bytes_max_);
-  const std::uint64_t room = body_bytes_max_ - kept;
-  response_.body.append(bytes.substr(0, room));
+  const std::uint64_t room = body_bytes_max_ - body_bytes_;
   if (bytes.size() > room) response_.truncated = true;
+  bytes = bytes.substr(0, room);
+  body_bytes_ += bytes.size();
+  if (bytes.size() > tail_bytes_) bytes.remove_prefix(bytes.size() - tail_bytes_);
+  std::string& body = response_.body.append(bytes);
+  if (body.size() > tail_bytes_) body.erase(0, body.size() - tail_bytes_);
 }
 
 }  // namespace conclave::api

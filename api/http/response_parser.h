@@ -22,6 +22,9 @@ class ResponseParser {
   ResponseParser(std::uint64_t body_bytes_max, bool no_body,
                  std::function<Result<void>(std::string_view)> sink = {});
 
+  /// Drops all but the last `bytes` of the body while it arrives.
+  void keep_only_tail(std::uint64_t bytes) { tail_bytes_ = bytes; }
+
   /// Parses the bytes that arrived and keeps what is incomplete.
   State feed(std::string_view bytes);
   /// The server closed the connection, which is how some bodies end.
@@ -66,6 +69,8 @@ class ResponseParser {
   bool got_some_ = false;
   bool knows_chunks_ = true;  ///< HTTP/1.0 does not.
   std::uint64_t left_ = 0;
+  std::uint64_t body_bytes_ = 0;
+  std::uint64_t tail_bytes_ = ~0ull;
   std::size_t head_bytes_ = 0;  ///< Of all heads and trailers.
   std::string input_;           ///< What could not be used yet.
   std::string reason_;          ///< "" = nothing is wrong.

@@ -238,6 +238,7 @@ void CheckLeader::adopt(const ReadRows& rows, const api::HealthCheck& row, bool 
   if (!is_own) warn_of_probe(rows, row.node);
   probed_.insert(key);
   check->status = row.status;  // A critical check runs at once.
+  check->name = row.service_id.empty() ? "node:" + row.node : "service:" + row.service_name;
   port_.start(key, *version, std::move(*check),
               is_inherited ? std::optional(status) : std::nullopt);
 }

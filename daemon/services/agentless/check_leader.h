@@ -32,7 +32,7 @@ namespace conclave::daemon::agentless {
 /// Runs the probes, on another loop. Results come back through CheckLeader::take_result().
 struct ProbePort {
   /// Replaces the probe of that key. Thresholds count from `inherited`, a status that an earlier
-  /// leader has found.
+  /// leader has found. The check's name is that of its owner in the pool of probes.
   std::function<void(const std::string& key, std::uint64_t version, api::CheckDefinition check,
                      std::optional<agent::CheckStatus> inherited)>
       start;
