@@ -20,6 +20,7 @@ sys.path.insert(0, str(ROOT / "tests" / "support"))
 
 import careless_clients
 from etcd_client import gateway
+from neighbours import leaking
 from neighbours.quiet_clients import FAILURES, Bystanders
 from zookeeper_client import four_letters
 
@@ -76,6 +77,8 @@ PEERS = {"etcd": SharedEtcd, "zookeeper": SharedZooKeeper}
 
 def add_options(group):
     group.add_argument("--careless", action="append", help="only this client; may be repeated")
+    group.add_argument("--leaks", nargs="*", metavar="TEXT",
+                       help="leak all that can stay open, or what has such a text in its name")
     group.add_argument("--scale", action="append", type=float, help="in place of 1 and 10")
     group.add_argument("--no-peers", action="store_true", help="measure only Conclave")
     group.add_argument("--baseline", type=pathlib.Path,
@@ -188,8 +191,21 @@ def compare_throughput(arguments, binary):
                   f"{'met' if ratio >= THROUGHPUT_AIM else 'MISSED'}")
 
 
+def run_leaks(arguments, binary):
+    results = leaking.run(binary, arguments.leaks or [""],
+                          max(arguments.scale or [1 if arguments.quick else 10]))
+    arguments.json.write_text(json.dumps(results, indent=1) + "\n")
+    if not results:
+        sys.exit("scripts/bench: no leak has such a name")
+    if any("harm" in result for result in results):
+        sys.exit("scripts/bench: a leak has harmed a node or the quiet client")
+
+
 def run(arguments):
     binary = (arguments.binary or arguments.built / "conclave").resolve()
+    if arguments.leaks is not None:
+        run_leaks(arguments, binary)
+        return
     if unknown := set(arguments.careless or []) - set(CLIENTS):
         sys.exit(f"scripts/bench: no careless client {unknown.pop()}: use {', '.join(CLIENTS)}")
     print(f"{'careless client':<20}{'size':>5} {'system':<10}{'quiet p99':>10}{'stall':>9}"

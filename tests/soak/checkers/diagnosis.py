@@ -32,6 +32,7 @@ PROBLEMS = {
     "key-quota": {"key_quota_nearly_reached"},
     "key-rotation": {"key_rotation_unfinished"},
     "leader-route": {"probes_moved"},
+    "leak": {"client_fills_pool"},
     "limit": {"client_limited"},
     "lost-host": {"node_down", "node_without_agent", "server_unreachable"},
     "mass-failure": {"statuses_held"},

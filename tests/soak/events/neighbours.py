@@ -2,6 +2,7 @@
 is bounded, so that it cannot take the machine's memory."""
 
 import contextlib
+import resource
 import socket
 import threading
 import time
@@ -12,6 +13,8 @@ from clients.keyspaces import EtcdClient, Failed, ZooKeeperClient, insist
 from clients.lock_kinds import LOCK_KINDS, TTL_S, Claim
 from etcd_client import Etcd, prefix, put_op
 from events.event import BRIEF_S, EVERYTHING, LASTING_S, event, last
+from events.limits import NOISY_IP
+from hosts import BRIDGE, ip
 from violations import require
 from zookeeper_client import dial, frame, handshake
 
@@ -104,17 +107,35 @@ def holders_die(run, rnd):
         thread.join()
 
 
+@contextlib.contextmanager
+def blocking_queries(run, count):
+    """Keeps queries open at the agent, from an address that no other client has."""
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    ip("addr", "replace", f"{NOISY_IP}/24", "dev", BRIDGE)
+    with contextlib.ExitStack() as connections:
+        for number in range(count):
+            connection = socket.create_connection((run.site.agent.ip, 8500), 60, (NOISY_IP, 0))
+            with contextlib.suppress(ConnectionError):
+                connections.enter_context(connection).sendall(
+                    f"GET /v1/health/service/s{number}?index={2**62}&wait=10m HTTP/1.1\r\n"
+                    f"Host: {run.site.agent.ip}\r\n\r\n".encode())
+            time.sleep(0.005)
+        yield
+
+
 @event("clients operator processes disks clocks", graceful=True)
 def many_blocking_queries(run, rnd):
     """A Prometheus watches 230 services through the agent that the other clients use."""
-    with contextlib.ExitStack() as connections:
-        for number in range(230):
-            connection = socket.create_connection((run.site.agent.ip, 8500))
-            connections.enter_context(connection).sendall(
-                f"GET /v1/health/service/s{number}?index={2**62}&wait=1m HTTP/1.1\r\n"
-                f"Host: {run.site.agent.ip}\r\n\r\n".encode())
-            time.sleep(0.01)
+    with blocking_queries(run, 230):
         time.sleep(LASTING_S)
+
+
+@event(EVERYTHING, graceful=True)
+def queries_leak(run, rnd):
+    """A client leaves as many queries open as the agent forwards for all clients together."""
+    with blocking_queries(run, 4096):
+        last(run, "leak", "forwarded watches")
 
 
 @event("clients operator processes disks network", graceful=True, stops="zookeeper")
