@@ -4,7 +4,9 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <boost/asio/post.hpp>
+#include <utility>
 
 #include "base/core/assert.h"
 #include "base/net/tls/tls_error.h"
@@ -23,6 +25,7 @@ struct TlsStream::State {
   /// Why the certificate was refused.
   std::string refusal{};
   std::optional<std::string> outdated_peer{};
+  std::optional<Error> read_failure{};  ///< It came behind data, so the next read reports it.
 
   /// Called by OpenSSL for each certificate and each fault found.
   static int judge(int good, X509_STORE_CTX* chain) {
@@ -37,6 +40,19 @@ struct TlsStream::State {
       state->outdated_peer = node ? node->name : "";
     }
     return 0;
+  }
+
+  /// Appends the records that have arrived too, and returns the new size. With one record in each
+  /// iteration of a busy loop, an agent's renewal would wait behind all small calls before it.
+  std::size_t read_arrived(std::span<char> into, std::size_t size) {
+    constexpr std::size_t turn_bytes_max = 16 << 10;
+    while (size < std::min(into.size(), turn_bytes_max)) {
+      const auto [status, more] = tls.read_record(into.subspan(size));
+      if (status == TlsSocket::Status::failed) read_failure = failure();
+      if (status != TlsSocket::Status::done) break;
+      size += more;
+    }
+    return size;
   }
 
   Error failure() const {
@@ -144,9 +160,14 @@ Task<Result<std::size_t>> TlsStream::read_some(std::span<char> into) {
   // the loop.
   co_await boost::asio::post(state_->socket.get_executor(),
                              boost::asio::use_awaitable_t<Executor>{});
-  auto size = co_await carry_out([into](TlsSocket& tls) { return tls.read_record(into); });
-  if (!size && size.error().reason == Reason::connection_closed) co_return 0;
-  co_return size;
+  if (!state_->read_failure) {
+    auto size = co_await carry_out([into](TlsSocket& tls) { return tls.read_record(into); });
+    if (size) co_return state_->read_arrived(into, static_cast<std::size_t>(*size));
+    state_->read_failure = std::move(size).error();
+  }
+  Error error = *std::exchange(state_->read_failure, std::nullopt);
+  if (error.reason == Reason::connection_closed) co_return 0;
+  co_return std::unexpected(std::move(error));
 }
 
 Task<Result<void>> TlsStream::write(std::string_view bytes) {
