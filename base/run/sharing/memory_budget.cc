@@ -23,13 +23,12 @@ constexpr Nanos holder_search_interval = std::chrono::milliseconds(100);
 std::int64_t tolerated_bytes(const MemoryHolder& holder, const MemoryPressure& pressure) {
   const bool has_output = holder.unsent_bytes >= closed_bytes_min;
   const std::int64_t largest = pressure.largest_client_bytes;
-  if (has_output && holder.stuck_for >= MemoryBudget::stuck_after &&
-      holder.client_bytes >= largest / 2)
-    return pressure.budget;
+  const bool is_stuck = holder.unsent_bytes > 0 && holder.stuck_for >= MemoryBudget::stuck_after;
+  if (has_output && is_stuck && holder.client_bytes >= largest / 2) return pressure.budget;
   // Other loops change the accounts meanwhile, so nearly the most counts as the most.
   const bool holds_most = holder.client_bytes >= largest - largest / 8;
   if (holds_most && has_output) return pressure.ceiling * 3 / 2;
-  if (holds_most && holder.is_resting &&
+  if (holds_most && (holder.is_resting || is_stuck) &&
       holder.client_bytes > pressure.budget / MemoryBudget::large_holders)
     return std::max(2 * pressure.ceiling, resting_bytes_min);
   return std::numeric_limits<std::int64_t>::max();
@@ -69,8 +68,9 @@ std::int64_t MemoryBudget::largest_holding() const {
 }
 
 Result<void> MemoryBudget::check_room(const ClientAccount& account) const {
-  const std::int64_t own = account.held_bytes.value();
-  if (held.value() <= ceiling() || own <= 2 * account.unsent_bytes.value() ||
+  const std::int64_t output = account.unsent_bytes.value();
+  const std::int64_t rest = account.held_bytes.value() - output;
+  if (held.value() <= ceiling() || rest <= std::min(output, ceiling() / 2) ||
       !is_large_holder(account))
     return {};
   return fail(

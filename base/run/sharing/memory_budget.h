@@ -9,7 +9,7 @@
 ///   2. Beyond the ceiling, they get no new watches, streams or waits.
 ///   3. Beyond one and a half times the ceiling, they get no new HTTP/2 streams of any kind. The
 ///      largest holder's connections with much output are closed even if they read.
-///   4. Beyond twice the ceiling, its idle and waiting connections are closed.
+///   4. Beyond twice the ceiling, its idle, waiting and stuck connections are closed.
 ///
 /// The ceiling equals the budget, except on a large host, which has room for many more watchers.
 /// Any thread.
@@ -58,7 +58,7 @@ class MemoryBudget {
     return is_much(account.unsent_bytes) && is_large_holder(account);
   }
   /// Applies rule 2, and fails with ErrorCode::too_many. A client whose memory is mostly output
-  /// frees it by reading, so it passes.
+  /// frees it by reading, so it passes until the rest is half of the ceiling.
   Result<void> check_room(const ClientAccount& account) const;
 
   /// Searches all accounts. Returns nullptr if there is none.

@@ -42,6 +42,12 @@ TEST(MemoryBudget, closes_the_resting_connections_of_a_leak_and_not_those_of_a_s
             Positions({2}));
 }
 
+TEST(MemoryBudget, closes_a_leak_of_streams_that_each_have_a_little_unread_output) {
+  const MemoryHolder holders[] = {{90 * mib, 9000, 5000}, {90 * mib, 9000, 5000, 1h}};
+  EXPECT_EQ(connections_to_close(holders, {20 * mib, 20 * mib, 90 * mib, 90 * mib}),
+            Positions({1}));
+}
+
 class Connections : public testing::Test {
  protected:
   struct Peer {
@@ -85,6 +91,15 @@ TEST_F(Connections, do_not_pay_for_a_client_that_holds_more_through_an_agent) {
   EXPECT_FALSE(quiet.is_closed);
   EXPECT_FALSE(budget.is_large_holder(*quiet.connection->flow().account));
   EXPECT_FALSE(budget.check_room(*leak));
+}
+
+TEST_F(Connections, refuse_a_leak_however_much_output_it_has) {
+  const auto& client = careless.connection->flow().account;
+  const HeldMemory output(client, MemoryUse::output, 70 * mib);
+  HeldMemory streams(client, MemoryUse::input, mib);
+  EXPECT_TRUE(budget.check_room(*client));
+  streams.set(40 * mib);
+  EXPECT_FALSE(budget.check_room(*client));
 }
 
 TEST_F(Connections, let_the_requests_run_whose_input_spends_the_budget) {
