@@ -142,6 +142,8 @@ class Limits(Case):
         eventually(lambda: metric(self.server, "connections") == 3, "the connection stays")
         self.assertEqual(code_of(self.client, source="127.0.0.2"), "ConnectionLoss")
         self.assertGreaterEqual(metric(self.server, "dropped", 'reason="limit"'), 2)
+        eventually(lambda: "4 ZooKeeper sessions of 127.0.0.2" in
+                   self.server.get("/v1/operator/problems").text(), "doctor is silent")
         clients.pop().close()
         eventually(one_more, "a closed session still counts")
 

@@ -348,7 +348,7 @@ void Connection::handshake(std::string_view frame) {
   const auto given = decode_handshake(frame);
   if (!given || host_.is_cut_off()) return close();
   const bool is_new = given->session == 0;
-  if (is_new && !owner_.may_open_session(client_.address))
+  if (is_new && !host_.reserve_session(client_, owner_.options_.sessions_per_client_max))
     return drop(Drop::limit, "its address has reached zookeeper.max_sessions_per_client");
   Admission admission;
   if (is_new) {
@@ -421,7 +421,7 @@ void Connection::join() {
   host_.read([&](const ReadRows& rows) { row = find_session(rows, outcome.zookeeper_session()); });
   if (!row || row->connection != outcome.revision) return close();
   const std::unique_ptr<Joining> joined = std::move(joining_);
-  if (joined->command.session == 0) owner_.count_session(row->id, client_.address);
+  if (client_.session_slot) owner_.session_slots_[row->id] = std::move(client_.session_slot);
   session_ = row->id;
   batch_.bind(row->id, row->connection);
   owner_.by_session_[session_] = this;

@@ -45,8 +45,7 @@ void Connections::publish(const ChangeSet& changes) {
     // Events are missing. Clients find out what they have missed by setWatches.
     close_all();
     listings_ = {};
-    opened_from_.clear();
-    opened_by_address_.clear();
+    session_slots_.clear();
     return;
   }
   const auto is_identity = [](const Effect& one) { return one.kind == Effect::Kind::identities; };
@@ -58,7 +57,7 @@ void Connections::publish(const ChangeSet& changes) {
   const std::vector<Effect>& effects = changes.zookeeper;
   for (auto effect = effects.begin(); effect != effects.end(); ++effect) {
     for (const NodeEvent& event : effect->events) dispatch(event, effect->zxid, fanout);
-    if (effect->ends_session()) uncount_session(effect->session);
+    if (effect->ends_session()) session_slots_.erase(effect->session);
     if (Connection* const connection = of_session(effect->session)) {
       connection->take_effect(*effect,
                               effect + 1 == effects.end() || !are_of_one_batch(*effect, effect[1]));
@@ -173,22 +172,6 @@ void Connections::close_all() {
 Connection* Connections::of_session(std::uint64_t session) const {
   const auto found = by_session_.find(session);
   return found == by_session_.end() ? nullptr : found->second;
-}
-
-bool Connections::may_open_session(const std::string& address) const {
-  const auto opened = opened_by_address_.find(address);
-  return options_.sessions_per_client_max == 0 || opened == opened_by_address_.end() ||
-         opened->second < options_.sessions_per_client_max;
-}
-
-void Connections::count_session(std::uint64_t session, const std::string& address) {
-  if (opened_from_.emplace(session, address).second) ++opened_by_address_[address];
-}
-
-void Connections::uncount_session(std::uint64_t session) {
-  const auto opened = opened_from_.extract(session);
-  if (opened && --opened_by_address_[opened.mapped()] == 0)
-    opened_by_address_.erase(opened.mapped());
 }
 
 }  // namespace conclave::daemon::zookeeper

@@ -87,10 +87,6 @@ class Connections {
   void schedule_sending(Connection& connection);
   void request_run();
   void for_each(FunctionRef<void(Connection&)> work);
-  /// False: the address has too many. Counts until the session ends.
-  bool may_open_session(const std::string& address) const;
-  void count_session(std::uint64_t session, const std::string& address);
-  void uncount_session(std::uint64_t session);
 
   Host& host_;
   const Options options_;
@@ -108,8 +104,8 @@ class Connections {
   bool is_run_requested_ = false;
   Watches watches_;
   Listings listings_;
-  std::map<std::uint64_t, std::string> opened_from_;  ///< By session, for those opened here.
-  std::map<std::string, std::int64_t> opened_by_address_;
+  /// Those of the sessions that were opened here, until they end.
+  std::map<std::uint64_t, std::shared_ptr<const void>> session_slots_;
   Traffic traffic_;
 };
 

@@ -42,6 +42,7 @@ struct Client : Requester {
   // For the host.
   std::shared_ptr<ClientConnection> connection = nullptr;
   std::shared_ptr<const void> listing = nullptr;
+  std::shared_ptr<const void> session_slot = nullptr;
 };
 
 /// A SASL login whose Kerberos ticket was accepted (RFC 4752). It does no I/O.
@@ -147,6 +148,8 @@ class Host {
   // How clients share the server. With the defaults, no client waits for another.
   /// Counts a request that is never refused, and sets the client's flow.
   virtual void count_request(Client&) {}
+  /// Sets Client::session_slot. False: its address has that many sessions already; 0 = no limit.
+  virtual bool reserve_session(Client&, std::int64_t /*sessions_max*/) { return true; }
   /// Whether the client may do one step of work now (base/run/sharing/scheduler.h).
   virtual bool try_turn(const Client&) { return true; }
   virtual void await_turn(const Client&, std::function<void()> work) { work(); }

@@ -8,6 +8,7 @@
 #include "base/core/assert.h"
 #include "base/run/random.h"
 #include "base/run/sharing/memory_budget.h"
+#include "base/run/sharing/pool.h"
 #include "base/run/sharing/scheduler.h"
 #include "daemon/core/request/authorization/permissions.h"
 #include "daemon/core/request/contact.h"
@@ -224,6 +225,15 @@ void ServerHost::note_drop(const Client& client, Drop why, std::string_view sent
 
 void ServerHost::count_request(Client& client) {
   begin_probe(context_, client, arrival_of(client));
+}
+
+/// The slot belongs to the address, because a client opens its session before it logs in.
+bool ServerHost::reserve_session(Client& client, std::int64_t sessions_max) {
+  const auto slot = std::make_shared<PoolSlot>();
+  client.session_slot = slot;
+  return slot->take({"ZooKeeper sessions", static_cast<std::size_t>(sessions_max), client.address,
+                     "zookeeper.max_sessions_per_client"},
+                    client.address);
 }
 
 void ServerHost::charge(Flow flow) {

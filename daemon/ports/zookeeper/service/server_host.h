@@ -61,6 +61,7 @@ class ServerHost final : public Host {
   void note_write(Nanos latency) override;
   void note_drop(const Client& client, Drop why, std::string_view sentence) override;
   void count_request(Client& client) override;
+  bool reserve_session(Client& client, std::int64_t sessions_max) override;
   bool try_turn(const Client& client) override;
   void await_turn(const Client& client, std::function<void()> work) override;
   MemoryDemands memory_of(const Client& client) const override;
