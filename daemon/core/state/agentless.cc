@@ -78,8 +78,7 @@ std::string trim_checks(Step& step, const Register& command, const std::string& 
                          return ++seen <= 3 * agentless_checks_max;
                        });
   if (kept <= agentless_checks_max && seen <= 3 * agentless_checks_max) return {};
-  return "Service " + in_quotes(service_id) + " would have more than " +
-         std::to_string(agentless_checks_max) + " checks";
+  return too_many_checks(service_id);
 }
 
 /// False if the report must wait, because a job is removing the check's instance or node. A write
@@ -103,6 +102,11 @@ bool apply_report(Step& step, const CheckReport& report) {
 }
 
 }  // namespace
+
+std::string too_many_checks(std::string_view service_id) {
+  return "Service " + in_quotes(service_id) + " would have more than " +
+         std::to_string(agentless_checks_max) + " checks";
+}
 
 std::string check_ids_objection(const ReadRows& rows, const Register& command) {
   for (const api::HealthCheck& check : command.checks) {

@@ -14,6 +14,7 @@ namespace conclave::daemon {
 
 /// A registration is refused if it would leave its instance with more checks than this.
 inline constexpr std::size_t agentless_checks_max = 64;
+std::string too_many_checks(std::string_view service_id);
 
 /// Why the registration's checks cannot have their IDs, or "". An agent would move a check to the
 /// new instance. Here that would leave an instance of another host without a check, and so passing.
