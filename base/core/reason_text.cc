@@ -40,6 +40,7 @@ constexpr RefusalText refusal_texts[] = {
     {"write refused: not every server", "", "", Reason::feature_level_too_low},
     {"", "the leader cannot decode this command", "", Reason::feature_level_too_low},
     {"write refused: ", "", "", Reason::no_space},
+    {"There are ", " jobs already", "", Reason::no_space},
     {"No path to datacenter", "", "", Reason::no_such_datacenter},
     {"queue ", "", "", Reason::queue_empty},
     {"", "No cluster leader", "", Reason::no_leader},

@@ -93,6 +93,8 @@ Task<Result<AcquireResponse>> LeasedCommand::request(AcquireRequest request) {
         co_return std::unexpected(response.error());
       if (is_first && request.waits && response.error().reason == Reason::connection_refused)
         print_error("Waiting for the agent: " + response.error().message);
+      if (is_first && response.error().reason == Reason::no_space)
+        print_error("Waiting for space: " + response.error().message);
     }
     co_await sleep_for(loop_, lease_request_pause);
   }

@@ -67,7 +67,8 @@ Outcome begin_run(Step& step, const BeginRun& command) {
                   .client = command.client};
   } else {
     return {.error = "There are " + std::to_string(once_jobs_max) +
-                     " jobs already: remove unused ones with `conclave once -forget NAME`"};
+                     " jobs already: remove unused ones with `conclave once -forget NAME`",
+            .reason = Reason::no_space};
   }
   const std::string& holder = command.label.empty() ? command.host : command.label;
   Outcome taken =
