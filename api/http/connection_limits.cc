@@ -54,7 +54,11 @@ bool Connection::move_to_blocking_pool(SlotClaim claim) {
 std::string Connection::place_request(std::optional<SlotClaim> claim) {
   const ClientPool own = server_->limits.client_pool;
   const bool moves = claim && own == ClientPool::http;
-  if (moves ? move_to_blocking_pool(*claim) : take_place()) return "";
+  if (moves ? move_to_blocking_pool(*claim) : take_place()) {
+    // A read can be repeated, also if it waits in its handler and does not park.
+    if (claim == SlotClaim::ordinary) share_->set_idle_at(Occupant::waiting);
+    return "";
+  }
   keep_alive_ = false;
   return server_->note_refusal(address_, moves ? ClientPool::blocking : own,
                                share_->has_descriptor_slot());
@@ -69,7 +73,7 @@ Nanos Connection::idle_at() const {
     case Phase::parked:
     case Phase::multiplexed:
       return Occupant::waiting;
-    default:  // Every other phase has a timeout.
+    default:
       return Occupant::pinned;
   }
 }

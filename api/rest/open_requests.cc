@@ -17,8 +17,8 @@ constexpr std::size_t forwarded_request_bytes = 6 << 10;
 
 std::size_t bytes_of(const RouteRow& row) {
   if (row.has(Trait::waits) && row.tail == Tail::lock) return 8 << 10;
-  if (row.has(Trait::local))
-    return 16 << 10;  // Its handler waits in coroutines, and does not park.
+  // The handler of a local route waits in coroutines, and does not park.
+  if (row.has(Trait::local)) return 16 << 10;
   return row.has(Trait::endless) ? 4 << 10 : 512;
 }
 

@@ -33,6 +33,7 @@ QUERIES = {"GET": ("on=kv:leak/#", BLOCKS, "seconds=2"),
 GRPC_REQUESTS = {"Watch": {"create_request": {"key": "leak"}}, "Lock": {"name": "leak"},
                  "Campaign": {"name": "leak"}, "Observe": {"name": "unled"}}
 PER_CONNECTION = 100  # Streams of HTTP/2, or watches of ZooKeeper.
+IP_BIND_ADDRESS_NO_PORT = 24
 DATA, HEADERS, RST_STREAM, SETTINGS, WINDOW_UPDATE, END_STREAM, END_HEADERS = 0, 1, 3, 4, 8, 1, 4
 
 
@@ -168,7 +169,11 @@ class Leaker(contextlib.AbstractContextManager):
 
     def open(self, count, source="127.0.0.1"):
         for _ in range(count):
-            link = socket.create_connection(("127.0.0.1", self.port), 60, (source, 0))
+            link = socket.socket()
+            # Otherwise bind() searches a free port among those of all leaked connections.
+            link.setsockopt(socket.IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1)
+            link.bind((source, 0))
+            link.connect(("127.0.0.1", self.port))
             self.opened += 1
             with contextlib.suppress(ConnectionError):
                 link.sendall(self.leak.opening(self.opened))

@@ -105,6 +105,28 @@ class Leaks(unittest.TestCase):
                 fence = agent.put("/v1/lock/own?shared&ttl=1m&wait=1m").json()
                 self.assertEqual(agent.put(f"/v1/lock/own/renew?fence={fence}").status, 200)
 
+    def test_a_query_that_waits_in_its_handler_is_evicted_too(self):
+        site = self.start(**CONNECTIONS)
+        careless, quiet = (http_leak("", f"GET /v1/acl/roles?{BLOCKS}", token)
+                           for token in (site.careless, site.quiet))
+        with Leaker(site.server, careless) as leaker, Leaker(site.server, quiet) as other:
+            leaker.open(100)
+            eventually(lambda: "holds 100 of" in site.server.get("/v1/operator/problems").text(),
+                       "the pool is not full")
+            other.open(1)
+            eventually(lambda: leaker.read(0.1) or leaker.has_paid, "nothing is evicted")
+            other.read()
+            self.assertFalse(other.has_paid)
+
+    def test_a_full_pool_of_jobs_refuses_only_its_largest_holder(self):
+        site = self.start()
+        for number in range(1001):
+            answer = site.server.put(f"/v1/once/job-{number}?per=24h&ttl=1h")
+        self.assertEqual(answer.headers["X-Conclave-Reason"], "no_space")
+        other = site.server.request("PUT", "/v1/once/other?per=24h", b"",
+                                    {"X-Consul-Token": site.quiet})
+        self.assertEqual(other.status, 200)
+
     def test_any_name_is_a_valid_label(self):
         server = self.start().server
         fence = server.put("/v1/once/pr%FCfung?per=1h").json()

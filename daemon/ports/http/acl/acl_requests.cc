@@ -14,6 +14,7 @@
 #include "api/http/reason_header.h"
 #include "base/core/text.h"
 #include "base/core/utc.h"
+#include "base/run/sharing/client_connection.h"
 #include "base/run/sleep.h"
 #include "daemon/core/consul_snapshot/access_records.h"
 #include "daemon/core/request/read.h"
@@ -28,6 +29,8 @@ namespace {
 
 /// Blocking queries on ACL objects are rare, so they poll.
 constexpr Nanos acl_poll_interval = std::chrono::milliseconds(200);
+/// The coroutines of a query that polls.
+constexpr std::size_t acl_query_bytes = 8 << 10;
 constexpr ReadStyle acl_style{};
 
 api::Response disabled() {
@@ -91,6 +94,7 @@ Task<api::Response> await_acl_answer(ServerContext* context, Requester requester
   if (!options) co_return api::error_response(options.error());
   const Nanos deadline =
       context->clock.boot_now() + api::with_jitter(options->wait, context->rng.next());
+  const HeldMemory memory(requester.flow.account, MemoryUse::input, acl_query_bytes);
   for (;;) {
     const auto barrier = co_await await_barrier(context, &requester, *options);
     if (!barrier) co_return api::error_response(barrier.error());
