@@ -30,7 +30,8 @@ class PoolTable {
 
  private:
   using Key = std::pair<std::string_view, std::string_view>;  ///< It points into its entry.
-  /// One search looks at so many slots of a client. The next search continues behind them.
+  /// One search looks at about so many slots, and at one of each large holder at least. The next
+  /// search continues behind them.
   static constexpr std::size_t searched_slots_max = 256;
   static constexpr Nanos log_interval = std::chrono::minutes(1);
 
@@ -73,11 +74,14 @@ PoolSlot* PoolTable::find_victim(Entry& entry, const PoolShare& share, std::size
   const Nanos now = system_clock().boot_now();
   PoolSlot* victim = nullptr;
   std::tuple<bool, std::size_t, Nanos> best;
+  const auto large_holders = static_cast<std::size_t>(std::ranges::count_if(
+      entry.holders, [&](const auto& one) { return share.is_large(one.second.slots.size()); }));
+  const std::size_t searched_each = 1 + searched_slots_max / large_holders;
   for (auto& [client, holder] : entry.holders) {
     auto& slots = holder.slots;
     if (!share.is_large(slots.size())) continue;
     const bool yields_waiting = claim != SlotClaim::anonymous && slots.size() > held + 1;
-    for (std::size_t left = std::min(slots.size(), searched_slots_max); left > 0; --left) {
+    for (std::size_t left = std::min(slots.size(), searched_each); left > 0; --left) {
       PoolSlot& slot = slots.front();
       slots.pop_front();
       slots.push_back(slot);
