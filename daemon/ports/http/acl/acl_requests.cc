@@ -95,12 +95,17 @@ Task<api::Response> await_acl_answer(ServerContext* context, Requester requester
   const Nanos deadline =
       context->clock.boot_now() + api::with_jitter(options->wait, context->rng.next());
   const HeldMemory memory(requester.flow.account, MemoryUse::input, acl_query_bytes);
-  for (;;) {
+  for (std::optional<std::uint64_t> seen;;) {
     const auto barrier = co_await await_barrier(context, &requester, *options);
     if (!barrier) co_return api::error_response(barrier.error());
-    AclFound found = read_acl_once(*context, requester, need, read);
+    const bool may_wait = context->clock.boot_now() < deadline;
+    // A poll that finds no change builds no answer, or a few thousand queries would fill the loop.
+    AclFound found = read_acl_once(*context, requester, need, [&](const AclView& view) {
+      return may_wait && read_meta(view.rows).acl_index == seen ? AclAnswer() : read(view);
+    });
+    seen = found.index;
     const bool has_changed = options->index == 0 || !found.answer || found.index > options->index;
-    if (!has_changed && context->clock.boot_now() < deadline) {
+    if (!has_changed && may_wait) {
       co_await sleep_for(context->loop, acl_poll_interval);
       continue;
     }
