@@ -113,6 +113,18 @@ std::string Sha256::finish() {
   return digest;
 }
 
-std::string hash128(std::string_view bytes) { return sha256(bytes).substr(0, 16); }
+/// A command builds several keys from the name of its lock or its parent znode, so the last short
+/// input is remembered.
+std::string hash128(std::string_view bytes) {
+  constexpr std::size_t remembered_bytes_max = 256;
+  if (bytes.size() > remembered_bytes_max) return sha256(bytes).substr(0, 16);
+  thread_local std::string input;
+  thread_local std::string hash;
+  if (hash.empty() || input != bytes) {
+    input = bytes;
+    hash = sha256(bytes).substr(0, 16);
+  }
+  return hash;
+}
 
 }  // namespace conclave

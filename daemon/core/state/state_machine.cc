@@ -24,7 +24,7 @@ constexpr std::uint64_t first_revision = 1;
 void initialise_state(Rows& rows) {
   if (rows.get(meta_key())) return;
   const Meta meta{.revision = first_revision, .feature_level = first_feature_level};
-  rows.put(meta_key(), api::encode_record(meta));
+  write_meta(rows, meta);
 }
 
 void record_time(const ApplyTime& time, Rows& rows) {

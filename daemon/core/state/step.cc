@@ -269,7 +269,7 @@ Outcome Step::finish(Outcome outcome, ChangeSet& changes) {
   if (changed_) {
     trim_changes(rows_, meta_, history(), {revision(), sub_index_, time_.wall_time});
     ++meta_.revision;
-    rows_.put(meta_key(), api::encode_record(meta_));
+    write_meta(rows_, meta_);
     changes_.revision = meta_.revision;
     changes_.feature_level = meta_.feature_level;
     changes.append(std::move(changes_));

@@ -1,5 +1,7 @@
 #include "daemon/core/tables/key.h"
 
+#include <span>
+
 #include "base/core/bytes.h"
 #include "base/core/hash.h"
 #include "base/core/text.h"
@@ -16,10 +18,12 @@ static_assert(1 + tail_bytes_max + 16 <= row_key_bytes_max);
 static_assert(1 + (name_bytes_max + 32 + 2) + inner_tail_bytes_max + 16 <= row_key_bytes_max);
 
 void append_escaped(std::string& key, std::string_view name) {
-  for (const char c : name) {
-    key.push_back(c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c);
-    if (c == '\0') key.push_back('\xff');
-  }
+  const std::size_t start = key.size();
+  key.append(name);
+  for (char& c : std::span(key).subspan(start))
+    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  for (auto zero = key.find('\0', start); zero != key.npos; zero = key.find('\0', zero + 1))
+    key.insert(zero + 1, 1, '\xff');
 }
 
 }  // namespace

@@ -4,11 +4,31 @@
 #include "daemon/core/tables/row.h"
 
 namespace conclave::daemon {
+namespace {
+
+/// Each command reads what the one before it wrote, so the last row is remembered with its meaning.
+struct DecodedMeta {
+  std::string row;
+  Meta meta;
+};
+thread_local DecodedMeta last_meta;
+
+}  // namespace
 
 std::string meta_key() { return table_key(Table::meta); }
 std::string time_key() { return table_key(Table::time); }
 
-Meta read_meta(const ReadRows& rows) { return read_row<Meta>(rows, meta_key()).value_or(Meta{}); }
+Meta read_meta(const ReadRows& rows) {
+  const std::string_view row = rows.get(meta_key()).value_or("");
+  if (row != last_meta.row) last_meta = {std::string(row), decode_row<Meta>(row)};
+  return last_meta.meta;
+}
+
+void write_meta(Rows& rows, const Meta& meta) {
+  std::string row = api::encode_record(meta);
+  rows.put(meta_key(), row);
+  last_meta = {std::move(row), meta};
+}
 
 bool have_ended(const ReadRows& rows) {
   bool has_row = false;

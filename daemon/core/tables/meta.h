@@ -92,6 +92,7 @@ std::string meta_key();
 std::string time_key();
 /// All zero if the state was never initialised.
 Meta read_meta(const ReadRows& rows);
+void write_meta(Rows& rows, const Meta& meta);
 /// Whether these are rows that end early (daemon/core/request/metered_rows.h), and they have.
 bool have_ended(const ReadRows& rows);
 /// An index as clients see it: 0 would make their next read return at once.
