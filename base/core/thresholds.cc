@@ -33,6 +33,8 @@ constexpr NamedThreshold<std::uint64_t> size_thresholds[] = {
     {"snapshot_chunk_bytes", &Thresholds::snapshot_chunk_bytes},
     {"trailing_entries", &Thresholds::trailing_entries},
     {"cached_log_bytes", &Thresholds::cached_log_bytes},
+    {"memtable_bytes", &Thresholds::memtable_bytes},
+    {"cold_faults", &Thresholds::cold_faults},
     {"expiries", &Thresholds::expiries},
     {"etcd_feed_entries", &Thresholds::etcd_feed_entries},
     {"etcd_response_entries", &Thresholds::etcd_response_entries},

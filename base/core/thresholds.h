@@ -36,6 +36,10 @@ struct Thresholds : StepSizes {
   std::uint64_t trailing_entries = 8192;         ///< Kept before a checkpoint, for followers.
   std::uint64_t cached_log_bytes = 8 << 20;      ///< Older applied entries are read from disk.
 
+  std::uint64_t memtable_bytes = 64 << 20;  ///< A host with little memory flushes earlier.
+  /// One more than the recent page faults from which entries are prefetched, so 1 = always.
+  std::uint64_t cold_faults = 8;
+
   std::uint64_t expiries = 512;                 ///< Sessions and leases ended in one round.
   std::uint64_t etcd_feed_entries = 2048;       ///< Read for watchers in one turn of the loop.
   std::uint64_t etcd_response_entries = 1000;   ///< A watch response ends with that revision.

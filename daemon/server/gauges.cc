@@ -126,7 +126,7 @@ void ServerGauges::begin_count() {
     const Nanos began = core_.clock.boot_now();
     bool is_damaged = false;
     const SkipDamagedRows skipping([&](std::string_view) { is_damaged = true; });
-    const StateCounts counts = count_state((*state)->snapshot.rows(), (*state)->rows);
+    const StateCounts counts = count_state((*state)->snapshot.rows(), (*state)->sums().rows);
     // This follows indexes to their rows, and a damaged row would end the server.
     if (!is_damaged) activity_.count((*state)->snapshot.rows());
     const Nanos took = core_.clock.boot_now() - began;

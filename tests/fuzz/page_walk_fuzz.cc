@@ -97,8 +97,8 @@ class Image {
       const auto step = std::move(steps.front());
       steps.pop_front();
       step();
+      main.run_ready();
     }
-    main.run_ready();
   }
 
   static void change(daemon::Rows& rows, std::uint64_t index) {

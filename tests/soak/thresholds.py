@@ -24,6 +24,8 @@ SIZES = {
     "snapshot_chunk_bytes": "16384 65536",
     "trailing_entries": "32 256",
     "cached_log_bytes": "1 16384",
+    "memtable_bytes": "131072 1048576",
+    "cold_faults": "1",
     "expiries": "1 2",
     "etcd_feed_entries": "1 3",
     "etcd_response_entries": "1 3",

@@ -17,8 +17,8 @@
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "base/run/run_together.h"
+#include "base/run/sharing/resource_limits.h"
 #include "cli/agent/sockaddr/ip_address.h"
-#include "daemon/core/tables/registry.h"
 
 namespace conclave::cli {
 namespace {
@@ -169,16 +169,13 @@ daemon::StoreOptions store_options(const AgentConfig& config, const Identity& id
   daemon::StoreOptions options;
   options.directory = identity.data_dir + "/state";
   options.sync_full = config.storage_sync_full;
-  // A page that several batches change needs to be written only once. Servers differ in how many
-  // bytes they wait for, so that they do not all pause at the same moments.
-  if (!config.storage_sync_full) {
-    options.shared_commit_bytes = (3 << 20) + hash64(identity.node_id) % (2 << 20);
-    options.buffer_rewrites_of(
-        {static_cast<char>(daemon::Table::kv), static_cast<char>(daemon::Table::etcd_keys),
-         static_cast<char>(daemon::Table::zookeeper_sessions),
-         static_cast<char>(daemon::Table::znodes), static_cast<char>(daemon::Table::znode_data)});
-    options.write_buffer_bytes -= hash64(identity.node_id) % (4 << 20);
-  }
+  constexpr std::uint64_t memory_per_memtable = 32;
+  options.memtable_bytes = std::min(
+      thresholds.memtable_bytes, static_cast<std::uint64_t>(memory_limit()) / memory_per_memtable);
+  // Servers differ by up to an eighth, so that they do not all flush at the same moments.
+  options.memtable_bytes -= options.memtable_bytes / 1024 * (hash64(identity.node_id) % 128);
+  if (config.replica.quota_bytes != 0) options.growth_bytes = config.replica.quota_bytes / 32;
+  if (config.storage_sync_full) options.checkpoint_ms = 1000;  // It only lets the log be compacted.
   options.checkpoint_ms = static_cast<std::uint32_t>(std::min<std::int64_t>(
       options.checkpoint_ms, config.checkpoint_interval / std::chrono::milliseconds(1)));
   return options;

@@ -72,6 +72,20 @@ std::uint64_t revision_in(Store& store) {
 
 }  // namespace
 
+Applier::Applier(ReplicaContext& context, Proposer& proposer, ReadGate& reads, Metrics& metrics)
+    : context_(context),
+      proposer_(proposer),
+      reads_(reads),
+      times_(metrics),
+      prefetcher_(context, metrics, [this] { begin_slice_soon(); }) {}
+
+void Applier::apply_in_slices() {
+  is_sliced_ = true;
+  context_.store.on_room([this, alive = std::weak_ptr(alive_)] {
+    if (!alive.expired()) begin_slice_soon();
+  });
+}
+
 std::size_t Applier::apply(std::span<const raft::Entry> entries) {
   CONCLAVE_ASSERT(!entries.empty());
   if (is_restored(entries)) {
@@ -87,7 +101,8 @@ std::size_t Applier::apply(std::span<const raft::Entry> entries) {
   std::span<const raft::Entry> left = entries;
   do {
     left = apply_batch(left, decided);
-  } while (!left.empty() && !is_slice_over());
+  } while (!left.empty() && !is_slice_over() && !context_.store.is_full());
+  prefetcher_.note_applied(std::exchange(commands_, 0));
   entries = entries.first(entries.size() - left.size());
   context_.metrics.applied_entries.add(entries.size());
   context_.metrics.applied_index.set(static_cast<double>(entries.back().index.value));
@@ -199,6 +214,7 @@ Outcome Applier::apply_command(const Command& command, const Flow& flow, const A
   const Nanos began = context_.clock.boot_now();
   Outcome outcome = daemon::apply(command, time, rows, changes);
   const Nanos ended = context_.clock.boot_now();
+  ++commands_;
   slice_used_ += ended - began;
   times_.observe_apply(command, ended - began);
   charges_.charge(command, flow, ended - began, ended);
@@ -218,14 +234,16 @@ std::size_t Applier::may_apply(std::span<const raft::Entry> entries) {
     begin_slice_soon();
     return 0;
   }
+  // The leader then appends no more entries, so the backlog stays in its queue of proposals.
+  if (is_sliced_ && context_.store.is_full()) return 0;
   entries = entries.first(std::min(entries.size(), entries_at_once_max));
   for (std::size_t i = 0; i < entries.size(); ++i) {
     const std::optional<EntryPayload> payload = restore_in(entries[i]);
     if (!payload) continue;
-    if (i > 0) return i;
-    return begin_restore(entries[i], *payload) ? 1 : 0;
+    if (i == 0) return begin_restore(entries[i], *payload) ? 1 : 0;
+    entries = entries.first(i);
   }
-  return entries.size();
+  return is_sliced_ ? prefetcher_.admit(entries) : entries.size();
 }
 
 /// Returns true once the restore is complete.

@@ -19,6 +19,7 @@
 #include "daemon/core/replica/client_share.h"
 #include "daemon/core/replica/command_times.h"
 #include "daemon/core/replica/context.h"
+#include "daemon/core/replica/disk/prefetcher.h"
 #include "daemon/core/replica/proposer.h"
 #include "daemon/core/replica/read_gate.h"
 #include "daemon/core/replica/restorer.h"
@@ -31,8 +32,7 @@ class Applier {
   using Listener = std::function<void(const std::shared_ptr<const ChangeSet>&)>;
   using Announce = std::function<void(std::uint64_t index, std::shared_ptr<const ChangeSet>)>;
 
-  Applier(ReplicaContext& context, Proposer& proposer, ReadGate& reads, Metrics& metrics)
-      : context_(context), proposer_(proposer), reads_(reads), times_(metrics) {}
+  Applier(ReplicaContext& context, Proposer& proposer, ReadGate& reads, Metrics& metrics);
 
   void set_restorer(Restorer& restorer) { restorer_ = &restorer; }
   void set_observer(ApplyObserver& observer) { observer_ = &observer; }
@@ -46,16 +46,17 @@ class Applier {
   void on_verification(std::function<void()> listener) { on_verification_ = std::move(listener); }
 
   /// Returns how many of these entries may be applied now; stops at an unfinished restore,
-  /// and at the end of a slice.
+  /// at the end of a slice, and where applying would wait for the disk.
   std::size_t may_apply(std::span<const raft::Entry> entries);
   /// Returns how many it has applied before the slice ended; at least one.
   std::size_t apply(std::span<const raft::Entry> entries);
   /// Until this call a backlog is applied at once, so that a server starts with all that it has.
-  void apply_in_slices() { is_sliced_ = true; }
+  void apply_in_slices();
   /// Called after the whole state was replaced. Wakes all watchers.
   void state_replaced();
   /// A restore has begun, and later entries wait for it.
   bool is_restoring() const { return restoring_ != raft::Index{}; }
+  bool is_prefetching() const { return prefetcher_.is_running(); }
 
  private:
   /// The proposals of one entry, with one outcome each.
@@ -88,6 +89,8 @@ class Applier {
   ReadGate& reads_;
   CommandTimes times_;
   ApplyCharges charges_;
+  Prefetcher prefetcher_;
+  std::uint64_t commands_ = 0;  ///< In the current call of apply().
   Nanos slice_used_{};  ///< By commands. A commit does not count, so that slow syncs stay batched.
   bool is_sliced_ = false;
   bool is_slice_due_ = false;

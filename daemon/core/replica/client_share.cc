@@ -26,6 +26,10 @@ class LazyRows final : public ReadRows {
     return rows().get(key);
   }
   void scan(std::string_view from, Visitor visit) const override { rows().scan(from, visit); }
+  void scan_prefix_from(std::string_view prefix, std::string_view from,
+                        Visitor visit) const override {
+    rows().scan_prefix_from(prefix, from, visit);
+  }
 
  private:
   const ReadRows& rows() const {

@@ -16,6 +16,7 @@ namespace conclave::daemon {
 std::string_view client_of(const Command& command);
 
 /// Sets Proposal::client and Proposal::rows. It opens a snapshot only if the estimate needs one.
+/// Any thread.
 void estimate_share(Proposal& proposal, Store& store);
 
 /// Charges the time of applying commands to their clients, on every server.

@@ -41,6 +41,8 @@ struct ReplicaOptions {
   std::uint64_t free_space_min_bytes = 64 << 20;
   /// False: nobody ticks but who calls tick(), for a simulator or a test with a time of its own.
   bool own_timer = true;
+  /// Whether it may start threads to prefetch a cold state (disk/prefetcher.h).
+  bool prefetches = false;
   /// Usage is sampled this often, so a limit may be overrun by what is written in between.
   Nanos usage_period{std::chrono::seconds(1)};
 };

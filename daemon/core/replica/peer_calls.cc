@@ -7,6 +7,7 @@
 #include "api/model/record.h"
 #include "base/core/assert.h"
 #include "daemon/core/command/outcome_reasons.h"
+#include "daemon/core/replica/client_share.h"
 
 namespace conclave::daemon {
 namespace {
@@ -114,6 +115,7 @@ void PeerCalls::accept(ProposeCall call, Caller<ProposeAnswers> caller) {
     Result<Command> command = api::decode_record<Command>(proposal.encoded);
     if (command) {
       proposal.command = std::move(*command);
+      estimate_share(proposal, context_.store);
       proposer_.accept(std::move(proposal));
     } else {
       proposer_.refuse(

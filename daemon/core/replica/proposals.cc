@@ -34,7 +34,7 @@ void Proposals::push(Proposal&& proposal) {
   const std::string client = proposal.client;
   // An agent's writes must keep their order, on whichever connection they came.
   const std::uint64_t connection = proposal.place ? 0 : proposal.flow.connection;
-  queue_.push(client, connection, std::move(proposal));
+  queue_.push(client, connection, std::make_unique<Proposal>(std::move(proposal)));
 }
 
 void Proposals::forget(const Proposal& proposal) {
@@ -52,7 +52,7 @@ std::vector<Proposal> Proposals::take(std::uint64_t bytes_max, const Matches& is
   std::uint64_t bytes = 0;
   std::uint64_t rows = 0;
   while (!first_.empty() || queue_.has_next()) {
-    const Proposal& next = first_.empty() ? queue_.front() : first_.front();
+    const Proposal& next = first_.empty() ? *queue_.front() : first_.front();
     const bool lasts = is_long && is_long(next);
     if (lasts && !takes_long && first_.empty()) {
       queue_.set_suspended(passed_over.emplace_back(next.client), true);
@@ -63,7 +63,7 @@ std::vector<Proposal> Proposals::take(std::uint64_t bytes_max, const Matches& is
     rows += next.rows;
     if (!taken.empty() && (goes_alone || bytes > bytes_max || rows > entry_rows_max)) break;
     if (first_.empty()) {
-      const Proposal& one = taken.emplace_back(queue_.pop());
+      const Proposal& one = taken.emplace_back(std::move(*queue_.pop()));
       queue_.charge(one.client, one.rows);
     } else {
       taken.push_back(std::move(first_.front()));
@@ -80,8 +80,15 @@ void Proposals::put_back(std::vector<Proposal> proposals) {
                 std::make_move_iterator(proposals.end()));
 }
 
+std::vector<Proposal> Proposals::take_from_queue(const Matches& matches) {
+  std::vector<Proposal> taken;
+  for (const auto& one : queue_.remove_if([&](const auto& queued) { return matches(*queued); }))
+    taken.push_back(std::move(*one));
+  return taken;
+}
+
 void Proposals::move_to_front(const Matches& matches) {
-  std::ranges::move(queue_.remove_if(matches), std::back_inserter(first_));
+  std::ranges::move(take_from_queue(matches), std::back_inserter(first_));
 }
 
 void Proposals::in_log(raft::Index index, ProposedEntry entry) {
@@ -141,7 +148,7 @@ std::vector<Proposal> Proposals::take_below(raft::Index index) {
 std::vector<Proposal> Proposals::remove_queued(const Matches& matches) {
   // An empty queue may still remember thousands of clients.
   if (queue_empty()) return {};
-  std::vector<Proposal> removed = queue_.remove_if(matches);
+  std::vector<Proposal> removed = take_from_queue(matches);
   if (std::ranges::any_of(first_, matches)) {
     for (Proposal& proposal : std::exchange(first_, {})) {
       if (matches(proposal)) {
@@ -198,7 +205,7 @@ std::vector<Proposal> Proposals::take_doubtful(const Matches& matches) {
 
 void Proposals::restart_deadlines(Nanos deadline) {
   for (Proposal& proposal : first_) proposal.deadline = deadline;
-  queue_.for_each([deadline](Proposal& proposal) { proposal.deadline = deadline; });
+  queue_.for_each([deadline](const auto& proposal) { proposal->deadline = deadline; });
   for (auto& [index, entry] : in_log_) {
     for (Proposal& proposal : entry.proposals) proposal.deadline = deadline;
   }

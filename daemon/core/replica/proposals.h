@@ -133,8 +133,10 @@ class Proposals {
   std::vector<Proposal> remove_all_sent();
 
  private:
+  std::vector<Proposal> take_from_queue(const Matches& matches);
+
   std::deque<Proposal> first_;
-  FairQueue<std::string, Proposal> queue_;
+  FairQueue<std::string, std::unique_ptr<Proposal>> queue_;
   std::map<raft::Index, ProposedEntry> in_log_;
   std::map<std::uint64_t, std::vector<Proposal>> with_leader_;
   std::vector<Proposal> doubtful_;

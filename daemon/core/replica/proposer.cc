@@ -65,34 +65,31 @@ Proposer::Proposer(ReplicaContext& context)
       forwarder_(context, *this, proposals_),
       growth_(context.options.quota_bytes, context.options.free_space_min_bytes, &context.store) {}
 
-Task<Result<Outcome>> Proposer::propose(Command command, bool as_leader, WriteOrigin origin) {
-  Proposal proposal;
-  proposal.cancellation = std::move(origin.cancellation);
-  proposal.flow = std::move(origin.flow);
-  if (origin.place != nullptr) proposal.place = std::make_unique<AgentWrite>(*origin.place);
+Task<Result<Outcome>> Proposer::propose(Command&& command, bool as_leader, WriteOrigin origin) {
   // Older versions stop when they find an unknown field in the log.
   if (context_.feature_level < history_level) command.by.clear();
-  proposal.encoded = api::encode_record(command);
-  proposal.command = std::move(command);
+  auto proposal = std::make_shared<Proposal>(std::move(command));
+  proposal->encoded = api::encode_record(proposal->command);
+  proposal->cancellation = std::move(origin.cancellation);
+  proposal->flow = std::move(origin.flow);
+  if (origin.place != nullptr) proposal->place = std::make_unique<AgentWrite>(*origin.place);
   return decide(std::move(proposal), as_leader);
 }
 
-Task<Result<Outcome>> Proposer::decide(Proposal proposal, bool as_leader) {
+Task<Result<Outcome>> Proposer::decide(std::shared_ptr<Proposal> proposal, bool as_leader) {
   // Also on a follower, because a leader of an earlier release does not check what is forwarded.
   CONCLAVE_CO_TRY(
-      check_command_size(proposal.command.body, proposal.encoded.size(), context_.feature_level));
+      check_command_size(proposal->command.body, proposal->encoded.size(), context_.feature_level));
+  estimate_share(*proposal, context_.store);
   const Executor executor = co_await boost::asio::this_coro::executor;
-  auto initiate = [this, executor, as_leader](auto resume, Proposal&& begun) {
-    begun.caller.emplace(executor, std::move(resume));
-    auto take_in = [this, as_leader](Proposal&& taken) {
-      if (as_leader && !context_.leading) return refuse(std::move(taken), not_leading());
-      if (as_leader) taken.office = context_.term();
-      accept(std::move(taken));
+  auto initiate = [this, executor, as_leader](auto resume, std::shared_ptr<Proposal> begun) {
+    begun->caller.emplace(executor, std::move(resume));
+    auto take_in = [this, as_leader, taken = std::move(begun)] {
+      if (as_leader && !context_.leading) return refuse(std::move(*taken), not_leading());
+      if (as_leader) taken->office = context_.term();
+      accept(std::move(*taken));
     };
-    if (context_.main.is_here()) return take_in(std::move(begun));
-    context_.main.post([take_in, handed = std::make_shared<Proposal>(std::move(begun))] {
-      take_in(std::move(*handed));
-    });
+    context_.main.is_here() ? take_in() : context_.main.post(std::move(take_in));
   };
   // Deferred and awaited immediately, to avoid an intermediate coroutine.
   co_return co_await boost::asio::async_initiate<const boost::asio::deferred_t,
@@ -112,7 +109,6 @@ void Proposer::accept(Proposal&& proposal) {
       return refuse(std::move(proposal), admitted.error());
     }
   }
-  estimate_share(proposal, context_.store);
   if (!has_room_for(proposal)) {
     context_.metrics.refused_full.add();
     return refuse(

@@ -25,12 +25,13 @@ class Proposer {
   explicit Proposer(ReplicaContext& context);
 
   /// Any loop. `as_leader`: fail unless this server is, and stays, the leader of the current term.
-  Task<Result<Outcome>> propose(Command command, bool as_leader, WriteOrigin origin = {});
+  Task<Result<Outcome>> propose(Command&& command, bool as_leader, WriteOrigin origin = {});
 
   /// Sets the callback for when a command is refused because it needs a higher feature level.
   void on_feature_wanted(std::function<void(std::uint64_t level)> listener) {
     feature_wanted_ = std::move(listener);
   }
+  /// Requires estimate_share().
   void accept(Proposal&& proposal);
   void forget_agent(const std::string& node_id);
   std::uint64_t count() const { return proposals_.count(); }
@@ -69,7 +70,7 @@ class Proposer {
   void refuse(Proposal&& proposal, Error error);
 
  private:
-  Task<Result<Outcome>> decide(Proposal proposal, bool as_leader);
+  Task<Result<Outcome>> decide(std::shared_ptr<Proposal> proposal, bool as_leader);
   Result<void> admit(Proposal& proposal);
   Result<void> admit_level(const Command& command) const;
   bool is_late(Proposal& proposal);

@@ -79,7 +79,7 @@ void RaftReplica::tick() {
     reads_.ticked(context_.host->node().ticks() + 1, now);
     proposer_.sample_usage(now);
     log_watch_.observe();
-    disk_.tick(proposer_.disk_space());
+    disk_.tick(proposer_.disk_space(), applier_.is_prefetching());
     if (monitor_) monitor_->observe(applier_.is_restoring());
   }
   proposer_.refuse_outdated();

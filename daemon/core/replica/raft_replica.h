@@ -114,7 +114,7 @@ class RaftReplica final : public Replica, public raft::StateMachinePort {
   Task<Result<Outcome>> propose_as_leader(Command command) override {
     return proposer_.propose(std::move(command), true);
   }
-  Task<Result<Outcome>> propose_for_client(Command command, WriteOrigin origin) override {
+  Task<Result<Outcome>> propose_for_client(Command&& command, WriteOrigin origin) override {
     return proposer_.propose(std::move(command), false, std::move(origin));
   }
   void forget_agent(const std::string& node_id) override { proposer_.forget_agent(node_id); }

@@ -75,7 +75,7 @@ class Replica {
     return propose(std::move(command));
   }
   /// Proposes a client's command.
-  virtual Task<Result<Outcome>> propose_for_client(Command command, WriteOrigin /*origin*/) {
+  virtual Task<Result<Outcome>> propose_for_client(Command&& command, WriteOrigin /*origin*/) {
     return propose(std::move(command));
   }
   /// On the leader: the agent is gone; writes that it sent before are refused from now on. Main.

@@ -44,7 +44,8 @@ Task<Result<Outcome>> propose_new(AccessContext* context, Command command, Write
   const Nanos give_up = context->clock.boot_now() + feature_wait_max;
   for (;;) {
     const bool is_last = !is_too_new(*context, command) || context->clock.boot_now() >= give_up;
-    auto outcome = co_await Guard::open(context->replica).propose_for_client(command, origin);
+    auto outcome =
+        co_await Guard::open(context->replica).propose_for_client(Command(command), origin);
     if (is_last || outcome || outcome.error().code != ErrorCode::failed) co_return outcome;
     co_await sleep_for(context->loop, feature_poll_interval);
   }
@@ -56,12 +57,10 @@ Task<Result<Outcome>> propose(AccessContext* context, Command&& command, WriteOr
   return Guard::open(context->replica).propose_for_client(std::move(command), std::move(origin));
 }
 
-Result<Outcome> refusal_or(Result<Outcome> outcome) {
-  if (outcome.has_value() && !outcome->error.empty()) {
-    const ErrorCode code = outcome->is_conflict ? ErrorCode::conflict : ErrorCode::failed;
-    outcome = fail(code, outcome->reason, std::move(outcome->error));
-  }
-  return outcome;
+Result<Outcome> refusal_or(Result<Outcome>&& outcome) {
+  if (!outcome.has_value() || outcome->error.empty()) return std::move(outcome);
+  const ErrorCode code = outcome->is_conflict ? ErrorCode::conflict : ErrorCode::failed;
+  return fail(code, outcome->reason, std::move(outcome->error));
 }
 
 /// Names the node that the client asked, and the client's address if it is on another host. An

@@ -68,13 +68,14 @@ std::optional<std::string_view> backup_row(std::string_view key, std::string_vie
 }
 
 void count_as_backup(GenerationStore::Frozen& state) {
+  StateSums sums = state.sums();
   std::string changed;
   const auto recount = [&](std::string_view key, std::string_view row) {
-    state.state_hash -= row_hash(key, row);  // The hash is a sum over the rows.
+    sums.state_hash -= row_hash(key, row);  // The hash is a sum over the rows.
     if (const auto kept = backup_row(key, row, changed)) {
-      state.state_hash += row_hash(key, *kept);
+      sums.state_hash += row_hash(key, *kept);
     } else {
-      --state.rows;
+      --sums.rows;
     }
     return true;
   };
@@ -82,6 +83,7 @@ void count_as_backup(GenerationStore::Frozen& state) {
     if (info.backup != AtBackup::copied)
       state.snapshot.rows().scan_prefix(table_key(info.table), recount);
   }
+  state.sums = [sums] { return sums; };
 }
 
 }  // namespace conclave::daemon

@@ -12,11 +12,12 @@ namespace conclave::daemon {
 Result<std::unique_ptr<SnapshotWriter>> SnapshotWriter::begin(std::string path,
                                                               GenerationStore::Frozen state,
                                                               std::string configuration) {
+  const StateSums sums = state.sums();
   SnapshotHeader header{.applied = state.applied,
                         .feature_level = feature_level(state.snapshot.rows()),
                         .revision = stored_revision(state.snapshot.rows()),
-                        .rows = state.rows,
-                        .state_hash = state.state_hash,
+                        .rows = sums.rows,
+                        .state_hash = sums.state_hash,
                         .configuration = std::move(configuration)};
   CONCLAVE_TRY_ASSIGN(auto output, SnapshotOutput::begin(std::move(path), std::move(header)));
   return std::unique_ptr<SnapshotWriter>(new SnapshotWriter(std::move(output), std::move(state)));

@@ -118,14 +118,6 @@ void Checkpointer::finish() {
   if (done) done(applied);
 }
 
-void Checkpointer::start_write_out() {
-  if (sync_full_ || in_flight_ || writing_out_.exchange(true)) return;
-  run_on_worker([this] {
-    write_out_pages();
-    writing_out_ = false;
-  });
-}
-
 void Checkpointer::write_out_pages() const {
   const int file = environment_->data_descriptor();
   const std::string path = directory_ + "/data.mdb";

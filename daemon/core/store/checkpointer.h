@@ -1,10 +1,9 @@
 #pragma once
 
 /// Takes checkpoints: the three steps of docs/internals/formats.md 3.2, of which the first and the
-/// last are main's and the middle one is the checkpoint thread's. Main goes on committing during
-/// all of them.
+/// last are main's and the middle one is the checkpoint thread's. No flush may be under way during
+/// the first.
 
-#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -19,8 +18,8 @@ namespace conclave::daemon {
 /// Deliberate mistakes, for the crash explorer, which has to notice each of them. Never set
 /// otherwise.
 struct CheckpointMutant {
-  bool drop_pin_first = false;      ///< Ends the previous pin in step 1 rather than in step 3.
-  bool skips_write_buffer = false;  ///< Begins before the write buffer is flushed.
+  bool drop_pin_first = false;     ///< Ends the previous pin in step 1 rather than in step 3.
+  bool begins_amid_flush = false;  ///< Begins while LMDB has only a part of a memtable.
 };
 
 class Checkpointer {
@@ -40,17 +39,12 @@ class Checkpointer {
   /// Called on main after step 3.
   std::function<void(AppliedPosition)> done;
 
-  /// Begins to write out what is dirty now, so that little is left for the sync of the next
-  /// checkpoint.
-  void start_write_out();
-
   /// Finishes what is under way, and takes a last checkpoint on the calling thread. The worker has
   /// ended.
   void close();
   /// Another generation has taken the place of this one: nothing new is begun. It may be destroyed
-  /// once it is_idle() and the worker has done what it was given before.
+  /// once no checkpoint is under way and the worker has done what it was given before.
   void retire();
-  bool is_idle() const { return !in_flight_ && !writing_out_; }
 
   static CheckpointMutant mutant;
 
@@ -78,7 +72,6 @@ class Checkpointer {
   std::uint64_t sequence_;
   /// Main writes it in begin() and finish(); the checkpoint thread reads it in between.
   std::optional<Checkpoint> in_flight_;
-  std::atomic<bool> writing_out_ = false;  ///< Set on main, cleared on the checkpoint thread.
   Nanos began_{};
 
   Histogram& duration_;

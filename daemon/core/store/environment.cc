@@ -263,12 +263,24 @@ int Environment::data_descriptor() const {
   return fd;
 }
 
+/// LMDB takes the number of a commit, and then copies the meta page that every second commit
+/// overwrites. That copy can be torn if a commit has begun meanwhile.
 MDB_txn* Environment::begin_read() const {
-  MDB_txn* txn = nullptr;
-  if (const int code = mdb_txn_begin(env_, nullptr, MDB_RDONLY, &txn); code != 0) {
-    die("store", fail_lmdb("begin a read transaction", directory_, code).error().message);
+  for (;;) {
+    const std::uint64_t commits = begun_commits_;
+    MDB_txn* txn = nullptr;
+    if (const int code = mdb_txn_begin(env_, nullptr, MDB_RDONLY, &txn); code != 0) {
+      die("store", fail_lmdb("begin a read transaction", directory_, code).error().message);
+    }
+    std::atomic_thread_fence(std::memory_order_acquire);
+    if (commits == begun_commits_) return txn;
+    mdb_txn_abort(txn);
   }
-  return txn;
+}
+
+int Environment::commit(MDB_txn* txn) {
+  ++begun_commits_;
+  return mdb_txn_commit(txn);
 }
 
 void Environment::clear_stale_readers() const {

@@ -81,6 +81,8 @@ class Environment {
 
   /// Opens a read transaction; ends the process when there is no reader slot left.
   MDB_txn* begin_read() const;
+  /// mdb_txn_commit() for when other threads may be in begin_read().
+  int commit(MDB_txn* txn);
   /// Gives back the slots of readers whose process has ended without doing so. What they looked at
   /// could not be used again.
   void clear_stale_readers() const;
@@ -100,6 +102,7 @@ class Environment {
 
   std::string directory_;
   std::atomic<bool> remove_at_end_ = false;
+  std::atomic<std::uint64_t> begun_commits_ = 0;
   MDB_env* env_ = nullptr;
   unsigned rows_ = 0;
   unsigned chunks_ = 0;

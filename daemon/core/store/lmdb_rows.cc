@@ -69,9 +69,41 @@ std::optional<std::string_view> RowReading::find(MDB_cursor* cursor, std::string
   return as_view(value);
 }
 
+std::optional<std::string_view> RowReading::look_up(std::string_view key) {
+  Cursor& cursor = cursors_[place_of_cursor(key)];
+  if (!cursor.knows(key)) {
+    MDB_val found = as_value(key);
+    MDB_val value{};
+    const int code = mdb_cursor_get(cursor.handle, &found, &value, MDB_SET_RANGE);
+    if (code != 0 && code != MDB_NOTFOUND) die_lmdb("find a row", environment_, code);
+    cursor.found = code == 0 ? as_view(found) : "";
+    cursor.framed = as_view(value);
+    // A damaged key does not say where the gap before it ends.
+    const bool is_sure =
+        code != 0 || cursor.found == key || intact_frame(cursor.found, cursor.framed);
+    cursor.sought = is_sure ? key : "";
+  }
+  return cursor.found == key ? std::optional(cursor.framed) : std::nullopt;
+}
+
+std::optional<std::size_t> RowReading::size_of(std::string_view key) {
+  const auto framed = look_up(key);
+  if (!framed) return std::nullopt;
+  if (framed->starts_with(static_cast<char>(RowKind::in_place)))
+    return std::clamp(framed->size(), frame_head_bytes, lmdb_page_bytes) - frame_head_bytes;
+  return intact_frame(key, *framed).value_or(RowFrame()).chunked.size;
+}
+
+std::optional<std::uint64_t> RowReading::hash_of(std::string_view key) {
+  const auto framed = look_up(key);
+  if (!framed) return std::nullopt;
+  const RowFrame frame = intact_frame(key, *framed).value_or(RowFrame());
+  return frame.kind == RowKind::in_place ? row_hash(key, frame.row) : frame.chunked.hash;
+}
+
 std::optional<std::string_view> RowReading::get(std::string_view key) {
   if (!assembled_.empty() && last_assembled_key_ == key) return assembled_.back();
-  const auto framed = find(cursor_at(key), key);
+  const auto framed = look_up(key);
   if (!framed) return std::nullopt;
   if (read_ahead_) read_ahead_->note(framed->data());
   const RowFrame frame = checked_frame(key, *framed);
@@ -87,6 +119,8 @@ void RowReading::forget_assembled_but_last() {
 
 void RowReading::scan(std::string_view prefix, std::string_view from, ReadRows::Visitor visit) {
   const std::size_t place = place_of_cursor(from);
+  if (!from.empty()) look_up(from);
+  if (cursors_[place].knows(from) && !cursors_[place].found.starts_with(prefix)) return;
   cursors_[place].is_scanning = true;
   MDB_cursor* const cursor = cursors_[place].handle;
   MDB_val key = as_value(from);
@@ -155,14 +189,11 @@ std::size_t RowReading::place_of_cursor(std::string_view key) {
   const char table = key.empty() ? '\0' : key.front();
   auto cursor = std::ranges::find_if(
       cursors_, [table](const Cursor& one) { return one.table == table && !one.is_scanning; });
-  int code = 0;
   if (cursor == cursors_.end()) {
     cursor = cursors_.insert(cursor, {.table = table});
-    code = mdb_cursor_open(txn_, environment_.rows(), &cursor->handle);
-  } else if (std::exchange(cursor->is_outdated, false)) {
-    code = mdb_cursor_renew(txn_, cursor->handle);
+    const int code = mdb_cursor_open(txn_, environment_.rows(), &cursor->handle);
+    if (code != 0) die_lmdb("open a cursor", environment_, code);
   }
-  if (code != 0) die_lmdb("open a cursor", environment_, code);
   return static_cast<std::size_t>(cursor - cursors_.begin());
 }
 
@@ -171,21 +202,15 @@ void RowReading::close_cursors() {
   cursors_.clear();
 }
 
-void RowReading::outdate_cursors() {
-  for (Cursor& cursor : cursors_) cursor.is_outdated = true;
-}
-
-LmdbRows::LmdbRows(const Environment& environment, MDB_txn* txn, const Position& before)
+LmdbWriter::LmdbWriter(const Environment& environment, MDB_txn* txn, const Position& before)
     : environment_(environment), txn_(txn), reading_(environment, txn), position_(before) {}
 
-void LmdbRows::put(std::string_view key, std::string_view row) {
+void LmdbWriter::put(std::string_view key, std::string_view row) {
   CONCLAVE_ASSERT(!key.empty() && key.size() <= row_key_bytes_max);
   const std::uint64_t key_hash = hash64(key);
   const std::uint64_t hash = hash64(row, key_hash);
   bytes_written_ += key.size() + row.size();
-  reading_.will_write(key);
 
-  // Framed before the old row goes: `row` may be a view of it.
   std::uint64_t chunk_id = 0;
   if (fits_in_place(key, row)) {
     frame_in_place(framed_, key, row);
@@ -210,10 +235,9 @@ void LmdbRows::put(std::string_view key, std::string_view row) {
   if (code != 0) die_lmdb("write a row", environment_, code);
   position_.rows += 1;
   position_.state_hash += hash;
-  reading_.forget_assembled_but_last();
 }
 
-void LmdbRows::erase(std::string_view key) {
+void LmdbWriter::erase(std::string_view key) {
   MDB_cursor* cursor = reading_.cursor_at(key);
   const auto old = reading_.find(cursor, key);
   if (!old) return;
@@ -221,13 +245,12 @@ void LmdbRows::erase(std::string_view key) {
   remove_old(key, hash64(key), *old);
   const int code = mdb_cursor_del(cursor, 0);
   if (code != 0) die_lmdb("erase a row", environment_, code);
-  reading_.forget_assembled();
 }
 
 /// Takes a row out of the sums, and its pieces out of the file; the row itself stays to be replaced
 /// or erased.
-void LmdbRows::remove_old(std::string_view key, std::uint64_t key_hash, std::string_view framed,
-                          std::uint64_t reused_id) {
+void LmdbWriter::remove_old(std::string_view key, std::uint64_t key_hash, std::string_view framed,
+                            std::uint64_t reused_id) {
   const RowFrame frame = reading_.checked_frame(key, framed);
   position_.rows -= 1;
   if (frame.kind == RowKind::in_place) {
@@ -247,8 +270,8 @@ void LmdbRows::remove_old(std::string_view key, std::uint64_t key_hash, std::str
 
 /// Removing a row's pieces rewrites their pages anyway, so a row that has as many pieces as before
 /// takes their place. That writes no other pages, and leaves no gaps.
-std::uint64_t LmdbRows::frame_in_chunks(std::string_view key, std::string_view row,
-                                        std::uint64_t hash) {
+std::uint64_t LmdbWriter::frame_in_chunks(std::string_view key, std::string_view row,
+                                          std::uint64_t hash) {
   ChunkedRow chunked{.size = row.size(), .hash = hash, .crc = crc32c(row)};
   const auto old = reading_.find(reading_.cursor_at(key), key);
   const ChunkedRow before = old ? reading_.checked_frame(key, *old).chunked : ChunkedRow();
@@ -271,8 +294,8 @@ std::uint64_t LmdbRows::frame_in_chunks(std::string_view key, std::string_view r
   return chunked.chunk_id;
 }
 
-Position LmdbRows::finish(AppliedPosition applied) {
-  close_cursors();
+Position LmdbWriter::finish(AppliedPosition applied) {
+  reading_.close_cursors();
   position_.applied = applied;
   const std::string bytes = encode_position(position_);
   MDB_val key = as_value("position");

@@ -25,9 +25,14 @@ class RowReading {
   RowReading(const RowReading&) = delete;
   RowReading& operator=(const RowReading&) = delete;
 
+  // These four remember what they find, so they are only for read transactions.
   std::optional<std::string_view> get(std::string_view key);
+  /// The row's size, and its part of the state hash. Neither reads chunks nor reports damage.
+  std::optional<std::size_t> size_of(std::string_view key);
+  std::optional<std::uint64_t> hash_of(std::string_view key);
   /// Only rows with `prefix`. Damage in the row that follows them does not matter.
   void scan(std::string_view prefix, std::string_view from, ReadRows::Visitor visit);
+
   Position position();
 
   /// The cursor for all keys that begin with the same byte, which are those of a table. Reads and
@@ -43,16 +48,11 @@ class RowReading {
   /// Ends what was handed out of chunked rows.
   void forget_assembled() { assembled_.clear(); }
   /// A command reads the row that it replaces several times, so the last one can be kept across
-  /// writes of other keys. will_write() must precede each such write.
+  /// writes.
   void forget_assembled_but_last();
-  void will_write(std::string_view key) {
-    if (last_assembled_key_ == key) last_assembled_key_.reset();
-  }
-  /// Before the end of a write transaction.
+  /// Before the end of the transaction.
   void close_cursors();
-  /// After a read transaction was renewed.
-  void outdate_cursors();
-  /// Only for read transactions: a write transaction lasts for many unrelated reads.
+  /// Call it at the start of each read that may be long.
   void begin_read_ahead() { read_ahead_.emplace(); }
 
  private:
@@ -60,24 +60,31 @@ class RowReading {
     MDB_cursor* handle = nullptr;
     char table = 0;
     bool is_scanning = false;  ///< Its visitor needs another one for the same table.
-    bool is_outdated = false;  ///< It stands in an earlier state.
+    /// The last search: the first row from `sought` on is `found`, whose key is "" at the end.
+    std::string sought = {};
+    std::string_view found = {};
+    std::string_view framed = {};
+
+    bool knows(std::string_view key) const {
+      return !sought.empty() && sought <= key && (found.empty() || key <= found);
+    }
   };
   std::size_t place_of_cursor(std::string_view key);
+  /// Like find(), but without a search if the last one in that table has the answer.
+  std::optional<std::string_view> look_up(std::string_view key);
 
   const Environment& environment_;
   MDB_txn* txn_;
   std::vector<Cursor> cursors_;
   std::deque<std::string> assembled_;
-  std::optional<std::string> last_assembled_key_;
+  std::string last_assembled_key_;
   std::optional<ReadAhead> read_ahead_;
 };
 
 /// A read transaction's rows.
 class LmdbReadRows final : public ReadRows {
  public:
-  LmdbReadRows(const Environment& environment, MDB_txn* txn) : reading_(environment, txn) {
-    reading_.begin_read_ahead();
-  }
+  LmdbReadRows(const Environment& environment, MDB_txn* txn) : reading_(environment, txn) {}
   std::optional<std::string_view> get(std::string_view key) const override {
     return reading_.get(key);
   }
@@ -93,27 +100,16 @@ class LmdbReadRows final : public ReadRows {
 };
 
 /// A write transaction's rows. Keeps the position's sums up to date; finish() writes them.
-class LmdbRows final : public Rows {
+class LmdbWriter {
  public:
-  LmdbRows(const Environment& environment, MDB_txn* txn, const Position& before);
+  LmdbWriter(const Environment& environment, MDB_txn* txn, const Position& before);
 
-  std::optional<std::string_view> get(std::string_view key) const override {
-    return reading_.get(key);
-  }
-  void scan(std::string_view from, Visitor visit) const override { reading_.scan("", from, visit); }
-  void scan_prefix_from(std::string_view prefix, std::string_view from,
-                        Visitor visit) const override {
-    reading_.scan(prefix, from, visit);
-  }
-  void put(std::string_view key, std::string_view row) override;
-  void erase(std::string_view key) override;
+  void put(std::string_view key, std::string_view row);
+  void erase(std::string_view key);
 
   /// Writes the position with this applied position, and closes the cursors. Then the transaction
   /// may be committed.
   Position finish(AppliedPosition applied);
-  void close_cursors() { reading_.close_cursors(); }
-  /// Ends what get() handed out of chunked rows.
-  void forget_assembled() const { reading_.forget_assembled(); }
   std::uint64_t bytes_written() const { return bytes_written_; }
 
  private:
@@ -125,9 +121,8 @@ class LmdbRows final : public Rows {
 
   const Environment& environment_;
   MDB_txn* txn_;
-  mutable RowReading reading_;
+  RowReading reading_;
   Position position_;
-  /// Scratch: the row to write, copied so that it may be a view of an old one.
   std::string framed_;
   std::size_t chunk_page_room_ = 0;  ///< An estimate for the last page of the chunks.
   std::uint64_t bytes_written_ = 0;

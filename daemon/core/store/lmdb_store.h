@@ -10,15 +10,14 @@
 
 #include "base/core/assert.h"
 #include "base/run/file.h"
-#include "daemon/core/store/checkpoint_pace.h"
 #include "daemon/core/store/checkpointer.h"
-#include "daemon/core/store/current_environment.h"
+#include "daemon/core/store/flush.h"
 #include "daemon/core/store/generation.h"
 #include "daemon/core/store/generation_builder.h"
+#include "daemon/core/store/layers.h"
 #include "daemon/core/store/online_copy.h"
 #include "daemon/core/store/step_thread.h"
 #include "daemon/core/store/store.h"
-#include "daemon/core/store/store_transaction.h"
 
 namespace conclave::daemon {
 
@@ -28,25 +27,24 @@ class LmdbStore final : public GenerationStore, public CopyingStore {
             OpenGeneration open);
   ~LmdbStore() override;
 
-  AppliedPosition applied() const override { return position_.applied; }
+  AppliedPosition applied() const override { return layers().active->newest().applied; }
   std::unique_ptr<WriteBatch> begin() override;
+  bool is_full() const override { return flush_ != nullptr && is_flush_due(); }
+  void on_room(std::function<void()> resume) override { on_room_ = std::move(resume); }
   std::unique_ptr<Reader> make_reader() override;
   std::unique_ptr<Reader> make_thread_reader() override;
 
   void on_checkpoint(std::function<void(AppliedPosition)> done) override {
     on_checkpoint_ = std::move(done);
   }
-  void start_checkpoint() override {
-    is_checkpoint_wanted_ = true;
-    advance_checkpoint();
-  }
+  void start_checkpoint() override;
   void hold_checkpoints(bool is_held) override {
     CONCLAVE_ASSERT(!is_held || !options_.sync_full);
-    if (std::exchange(are_checkpoints_held_, is_held) && !is_held) advance_checkpoint();
+    if (std::exchange(are_checkpoints_held_, is_held) && !is_held) advance();
   }
   Frozen freeze() override;
   std::optional<Origin> origin() const override {
-    return origin_ && origin_->applied == position_.applied ? origin_ : std::nullopt;
+    return origin_ && origin_->applied == applied() ? origin_ : std::nullopt;
   }
   Result<std::unique_ptr<GenerationBuilder>> begin_generation() override {
     return GenerationBuilder::begin(options_, generation_ + 1);
@@ -65,16 +63,17 @@ class LmdbStore final : public GenerationStore, public CopyingStore {
 
  private:
   class Batch;
-  class MainReader;
-  using Transaction = StoreTransaction;
 
-  Transaction& open_transaction();
+  const Layers& layers() const { return own_->layers(); }
+  std::shared_ptr<Memtable> make_memtable(AppliedPosition applied) const;
+  void set_layers(const Layers& layers);
+  bool has_batches() const { return layers().active->newest().batch != 0; }
+  bool is_flush_due() const;
   void batch_committed();
-  void finish_transaction();
-  void show_commit(CommitId commit, FunctionRef<void()> show);
-  ReadSnapshot with_buffered_rows(ReadSnapshot stored);
-  void advance_checkpoint();
-  void flush_slice();
+  void advance();
+  void begin_flush();
+  void post_flush_step(std::weak_ptr<Flush> flush);
+  void finish_flush();
   void arm_timer();
   std::unique_ptr<Checkpointer> make_checkpointer(OpenGeneration& open);
   void bury_retired();
@@ -83,36 +82,36 @@ class LmdbStore final : public GenerationStore, public CopyingStore {
   const Descriptor lock_;
   Loop& main_;
   Metrics& metrics_;
-  std::shared_ptr<Environment> environment_;
-  const std::shared_ptr<CurrentEnvironment> current_;  ///< The same, for readers.
   std::atomic<std::uint64_t> generation_;
   std::optional<Origin> origin_;
-  Position position_;
-  /// LMDB's commits lack these rows, so a checkpoint may begin only while it is empty.
-  WriteBuffer buffer_;
-  const std::shared_ptr<Uncommitted> uncommitted_ = std::make_shared<Uncommitted>();
-  std::size_t buffered_after_slice_ = 0;  ///< Rows; 0 = no flush is under way.
+  std::unique_ptr<LayeredSnapshot> own_;  ///< Batches read and write through it.
+  const std::shared_ptr<SnapshotPool> common_pool_ = std::make_shared<SnapshotPool>(Layers());
+  std::vector<std::weak_ptr<SnapshotPool>> pools_{common_pool_};
   CopyTracking tracking_;
-  std::unique_ptr<Transaction> transaction_;
   bool batch_open_ = false;
   bool closed_ = false;
 
-  CheckpointPace pace_{options_};
+  std::uint64_t touched_rows_ = 0;  ///< By the batches of the active memtable.
+  mutable Usage last_usage_;
+  std::shared_ptr<Flush> flush_;  ///< nullptr = none is under way.
+  bool is_flush_wanted_ = false;
   bool is_checkpoint_wanted_ = false;
   bool are_checkpoints_held_ = false;
-  bool is_slice_posted_ = false;
   std::function<void(AppliedPosition)> on_checkpoint_;
-  Nanos last_write_out_{};
+  std::function<void()> on_room_;
   bool timer_armed_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   boost::asio::basic_waitable_timer<std::chrono::steady_clock,
                                     boost::asio::wait_traits<std::chrono::steady_clock>, Executor>
       timer_;
 
+  StepThread flusher_;
   StepThread worker_;
   std::unique_ptr<Checkpointer> checkpointer_;
   std::vector<std::unique_ptr<Checkpointer>> retired_;  ///< With a step under way.
   Histogram& commit_duration_;
+  Gauge& memtable_bytes_;
+  Counter& stalls_;
 };
 
 }  // namespace conclave::daemon

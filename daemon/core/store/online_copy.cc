@@ -18,7 +18,7 @@ constexpr std::uint64_t update_bytes_max = 4 << 20;
 using KeyIterator = decltype(ChangedKeys::keys)::const_iterator;
 
 /// Uses a scan, because a snapshot keeps every large row that get() has returned.
-void copy_row(const ReadRows& from, Rows& to, std::string_view key) {
+void copy_row(const ReadRows& from, LmdbWriter& to, std::string_view key) {
   bool exists = false;
   from.scan_prefix(key, [&](std::string_view found, std::string_view row) {
     exists = found == key;
@@ -36,7 +36,7 @@ Result<void> copy_rows(const GenerationStore::Frozen& from, KeyIterator next, Ke
     MDB_txn* txn = nullptr;
     if (const int code = mdb_txn_begin(to.handle(), nullptr, 0, &txn); code != 0)
       return fail_lmdb("begin a write transaction", to.directory(), code);
-    LmdbRows rows(to, txn, position);
+    LmdbWriter rows(to, txn, position);
     while (next != end && rows.bytes_written() < commit_bytes)
       copy_row(from.snapshot.rows(), rows, *next++);
     position = rows.finish(from.applied);
@@ -85,9 +85,10 @@ Result<bool> OnlineCopy::advance(const CopySource& source) {
   }
   if (is_damaged) return fail_damaged_state();
   if (!is_whole_) return false;
-  const Position& copied = published_ ? published_->position : builder_->position();
-  if (copied.rows != source.state.rows || copied.state_hash != source.state.state_hash)
-    return fail_damaged_state();
+  // The later steps must be quick, and the last one runs on the main thread.
+  if (published_) return true;
+  const Position& copied = builder_->position();
+  if (source.state.sums() != StateSums{copied.rows, copied.state_hash}) return fail_damaged_state();
   applied_ = source.state.applied;
   origin_ = source.origin;
   return true;

@@ -66,8 +66,9 @@ class OnlineCopy {
   OnlineCopy(const OnlineCopy&) = delete;
   OnlineCopy& operator=(const OnlineCopy&) = delete;
 
-  /// Returns true if the copy now equals the source, which rows and state hash confirm. After an
-  /// error the copy is of no use; if it is published already, the process ends instead.
+  /// Returns true if the copy now equals the source. Until it is published, rows and state hash
+  /// confirm that. After an error the copy is of no use; if it is published, the process ends
+  /// instead.
   Result<bool> step(const CopySource& source);
   /// Makes the copy durable, and lets `current` name it. Requires that the last step returned true.
   /// If it is unknown which generation `current` names, the process ends.

@@ -12,6 +12,7 @@
 namespace conclave::daemon {
 
 enum class RowKind : std::uint8_t { in_place = 0, chunked = 1 };
+inline constexpr std::size_t frame_head_bytes = 5;
 
 /// Key and row together, at most, for a row in place: one LMDB node, never an overflow page.
 inline constexpr std::size_t in_place_bytes_max = 2024;

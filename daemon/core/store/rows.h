@@ -2,7 +2,7 @@
 
 /// The Rows port: ordered byte keys to byte rows, all tables in one key space (daemon/core/tables
 /// puts a table's tag in front of each key). The state machine is written against it and nothing
-/// else; it has an LMDB implementation (daemon/core/store/lmdb_rows.h), an in-memory one
+/// else; it has the store's implementation (daemon/core/store/layers.h), an in-memory one
 /// (memory_rows.h) and an overlay that keeps a command's changes until it is known to succeed
 /// (overlay.h).
 

@@ -1,10 +1,10 @@
 #pragma once
 
-/// The state on disk: one LMDB environment per generation, committed without syncing, and made
-/// durable by checkpoints. After a start the log replays what the last checkpoint does not hold.
+/// The state: batches write to a memtable, which is flushed to LMDB without syncing and made
+/// durable by a checkpoint. After a start the log replays what the last checkpoint does not hold.
 ///
-/// Threads: begin() and the write transaction belong to main; every other loop reads through its
-/// own make_thread_reader(); write-out and syncs run on the checkpoint thread that the store owns.
+/// Threads: batches belong to main, and any thread reads. The store has a thread for flushes and
+/// one for checkpoints, so a slow sync holds up no flush.
 
 #include <cstdint>
 #include <functional>
@@ -26,30 +26,19 @@ struct StoreOptions {
   bool sync_full = false;  ///< storage.sync = full: every commit is synchronous.
   std::uint64_t map_bytes = 64ull << 30;
   std::uint32_t readers_max = 1024;
-  // A checkpoint begins at the first of these limits, or when the write buffer is full.
-  std::uint64_t checkpoint_bytes = 16 << 20;  ///< Of rows written to LMDB directly.
-  std::uint32_t checkpoint_ms = 1000;         ///< Age of the oldest change; 0 = no limit.
-  Nanos replay_max = Nanos::max();  ///< Time spent in batches, which a start would spend again.
-  /// Not 0: batches share one LMDB transaction, which is committed when a checkpoint begins,
-  /// somebody opens a lasting snapshot, or this many bytes of rows were written. A page that
-  /// several batches change is then written once.
-  std::uint64_t shared_commit_bytes = 0;
-  /// The first key bytes of the tables whose rewrites wait in the write buffer (write_buffer.h)
-  /// until the next checkpoint. Requires shared commits.
-  std::string buffered_tables = {};
-  std::uint64_t write_buffer_bytes = 32 << 20;
-  std::size_t flush_slice_rows = 1024;  ///< Buffered rows written to LMDB between two batches.
-  /// Where write-out and syncs run; empty = a thread that the store owns. The crash explorer steps
-  /// them by hand.
-  std::function<void(std::function<void()>)> worker;
+  // The memtable is flushed at the first of these limits, and a checkpoint follows.
+  std::uint64_t memtable_bytes = 64 << 20;
+  /// Rows that batches have read or written, which a start would do again.
+  std::uint64_t replay_rows = 1 << 20;
+  /// The change of Usage::data_bytes, which is only an estimate until the flush.
+  std::uint64_t growth_bytes = UINT64_MAX;
+  std::uint32_t checkpoint_ms = 60'000;  ///< Age of the oldest change; 0 = no limit.
 
-  /// Buffers those tables, and makes checkpoints as rare as a quick restart allows.
-  void buffer_rewrites_of(std::string tables) {
-    buffered_tables = std::move(tables);
-    checkpoint_bytes = 64 << 20;
-    checkpoint_ms = 60'000;
-    replay_max = std::chrono::milliseconds(800);
-  }
+  /// The most that one commit of a flush writes, if each row lies in another page.
+  std::uint64_t commit_bytes = 8 << 20;
+  /// Where flushes and checkpoints run; empty = threads that the store owns. The crash explorer
+  /// steps them by hand.
+  std::function<void(std::function<void()>)> worker;
 };
 
 /// What the state has applied: written in the same LMDB transaction as its effects.
@@ -66,8 +55,14 @@ struct Origin {
   friend bool operator==(const Origin&, const Origin&) = default;
 };
 
-/// A read-only view of one committed state. Lives at most 100 ms and never across a network write,
-/// because an old reader keeps LMDB from reusing pages. Move-only; used on the loop that opened it.
+struct StateSums {
+  std::uint64_t rows = 0;
+  std::uint64_t state_hash = 0;  ///< Order-free sum over all rows.
+  friend bool operator==(const StateSums&, const StateSums&) = default;
+};
+
+/// A read-only view of one committed state. It never lives across a network write, because it keeps
+/// its memtables, and keeps LMDB from reusing pages. Move-only; one thread at a time.
 class ReadSnapshot {
  public:
   /// What stands behind a snapshot. The store's own goes back to its Reader's pool; tests bring
@@ -103,16 +98,12 @@ class ReadSnapshot {
   std::unique_ptr<Impl> impl_;
 };
 
-/// A loop's door to the state: keeps reset read transactions for reuse.
+/// Any thread.
 class Reader {
  public:
   virtual ~Reader() = default;
-  /// The state as it is now, for this turn of the loop: on the main thread, no batch may begin
-  /// before it ends. So no coroutine waits while it has one. Ends the process if all reader slots
-  /// are taken.
+  /// Shows every committed batch. Ends the process if all reader slots are taken.
   virtual ReadSnapshot open() = 0;
-  /// The same for longer, and for another thread.
-  virtual ReadSnapshot open_lasting() { return open(); }
 };
 
 /// The write transaction of one apply batch.
@@ -137,17 +128,20 @@ class Store {
   virtual ~Store() = default;
 
   virtual AppliedPosition applied() const = 0;
-  /// At most one batch at a time; destroying it uncommitted drops its changes (with
-  /// shared_commit_bytes, batches must be committed).
+  /// At most one batch at a time. Nothing may follow one that was not committed. It blocks while
+  /// is_full().
   virtual std::unique_ptr<WriteBatch> begin() = 0;
-  /// For the main thread; its snapshots look into the write transaction. The reader keeps the
-  /// environment open for as long as it lives; it opens nothing once the store is gone.
+  /// Whether the memtable has reached its limit before the previous one was flushed.
+  virtual bool is_full() const { return false; }
+  /// Called on main when that may be over.
+  virtual void on_room(std::function<void()> /*resume*/) {}
+  /// These readers share one pool of snapshots, and keep the environment open. Any thread.
   virtual std::unique_ptr<Reader> make_reader() = 0;
 
   /// Called on main after each durable checkpoint with the applied index it holds; the log may be
   /// cut up to there.
   virtual void on_checkpoint(std::function<void(AppliedPosition)> done) = 0;
-  /// Requests a checkpoint that has at least what is committed now. It begins when the write buffer
+  /// Requests a checkpoint that has at least what is committed now. It begins when the memtable
   /// is flushed and the previous checkpoint is complete. The store also does this by itself.
   virtual void start_checkpoint() = 0;
   /// While held, no checkpoint begins, not even in close(): the log does not contain all that is
@@ -158,11 +152,9 @@ class Store {
   virtual void close() = 0;
 
   struct Usage {
-    std::uint64_t data_bytes = 0;  ///< Pages in use × page size, and buffered growth.
+    std::uint64_t data_bytes = 0;  ///< Pages in use × page size, and the memtables' growth.
     std::uint64_t file_bytes = 0;
     std::uint64_t disk_free_bytes = 0;  ///< Of the file system.
-    std::uint64_t rows = 0;
-    std::uint64_t state_hash = 0;  ///< Order-free sum over all rows.
   };
   /// Main.
   virtual Usage usage() const = 0;
@@ -175,9 +167,7 @@ struct OpenGeneration;
 /// place.
 class GenerationStore : public Store {
  public:
-  /// Call it on main. The reader is for any one other loop. Its snapshots show every committed
-  /// batch, and never wait for main. From then on, the store also keeps the rows that LMDB has not
-  /// committed yet in memory (threads/uncommitted.h).
+  /// A reader with a pool of its own, for a busy thread. Call it on main.
   virtual std::unique_ptr<Reader> make_thread_reader() = 0;
 
   /// A committed state that any one thread may read and let go of, and which may live up to ten
@@ -185,8 +175,8 @@ class GenerationStore : public Store {
   struct Frozen {
     ReadSnapshot snapshot;
     AppliedPosition applied;
-    std::uint64_t rows = 0;
-    std::uint64_t state_hash = 0;
+    /// It reads through `snapshot`, and takes too long for a loop.
+    std::function<StateSums()> sums = {};
   };
   virtual Frozen freeze() = 0;
 

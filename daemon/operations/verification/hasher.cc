@@ -36,7 +36,6 @@ void StateHasher::begin(GenerationStore::Frozen state) {
         [] { ::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), hashing_niceness); });
   }
   job_ = std::make_shared<Job>();
-  job_->rows = state.rows;
   job_->state = std::move(state);
   thread_->post([job = job_] { run(*job); });
 }
@@ -59,6 +58,8 @@ std::uint64_t StateHasher::percent() const {
 /// One scan from start to end: a damaged key is no place to resume from.
 void StateHasher::run(Job& job) {
   const GenerationStore::Frozen state = std::move(*std::exchange(job.state, std::nullopt));
+  const StateSums sums = state.sums();
+  job.rows = sums.rows;
   DigestBuilder builder;
   const SkipDamagedRows skipping([&](std::string_view key) { builder.add_damaged(key); });
   std::uint64_t rows = 0;
@@ -76,7 +77,7 @@ void StateHasher::run(Job& job) {
     slice_began = system_clock().boot_now();
     return !job.is_discarded;
   });
-  job.digest = std::move(builder).finish(state.applied.index, state.state_hash);
+  job.digest = std::move(builder).finish(state.applied.index, sums.state_hash);
   job.is_done = true;
 }
 

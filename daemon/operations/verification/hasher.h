@@ -36,7 +36,7 @@ class StateHasher {
  private:
   struct Job {
     std::optional<GenerationStore::Frozen> state;  ///< The thread's.
-    std::uint64_t rows = 0;
+    std::atomic<std::uint64_t> rows = 0;
     std::atomic<std::uint64_t> rows_done = 0;
     std::atomic<bool> is_discarded = false;
     std::atomic<bool> is_done = false;

@@ -1,7 +1,7 @@
 /// bench_apply_probe: the state machine with its store, without log, network or HTTP. Measures the
 /// CPU time and file writes of one KV write; CPU time is meaningful even on a busy machine.
 ///
-///     bench_apply_probe FOLDER [commands of a batch [MiB of rows that share a commit]]
+///     bench_apply_probe FOLDER [commands of a batch [MiB of a memtable]]
 ///
 /// Fills 100,000 keys of 256 bytes, then overwrites random keys, and prints a line for each phase,
 /// with the anonymous memory at its end.
@@ -87,15 +87,14 @@ class Probe {
   const std::string value_ = std::string(value_bytes, 'v');
 };
 
-int run_probe(const std::string& folder, std::uint64_t batch, std::uint64_t shared_mib) {
+int run_probe(const std::string& folder, std::uint64_t batch, std::uint64_t memtable_mib) {
   set_log_level(LogLevel::error);
   std::filesystem::remove_all(folder);
   Loop loop("main");
   Metrics metrics;
   StoreOptions options;
   options.directory = folder;
-  options.shared_commit_bytes = shared_mib << 20;
-  if (shared_mib != 0) options.buffer_rewrites_of({static_cast<char>(Table::kv)});
+  options.memtable_bytes = memtable_mib << 20;
   const Result<std::unique_ptr<Store>> store = Store::open(options, loop, metrics);
   if (!store) {
     fmt::print(stderr, "bench_apply_probe: {}\n", store.error().message);
@@ -122,10 +121,10 @@ int main(int argc, char** argv) {
     return at < argc ? conclave::parse_u64(argv[at]) : std::optional(otherwise);
   };
   const auto batch = argument(2, 32);
-  const auto shared_mib = argument(3, 2);
-  if (argc < 2 || argc > 4 || !batch || *batch == 0 || !shared_mib) {
+  const auto memtable_mib = argument(3, 64);
+  if (argc < 2 || argc > 4 || !batch || *batch == 0 || memtable_mib.value_or(0) == 0) {
     fmt::print(stderr, "usage: bench_apply_probe FOLDER [COMMANDS [MIB]]\n");
     return 2;
   }
-  return conclave::daemon::run_probe(argv[1], *batch, *shared_mib);
+  return conclave::daemon::run_probe(argv[1], *batch, *memtable_mib);
 }

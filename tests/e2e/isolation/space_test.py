@@ -118,11 +118,14 @@ def state_bytes(member):
 
 class Defragmenting(unittest.TestCase):
     def test_all_files_shrink_under_writes_and_no_write_is_lost(self):
-        cluster = self.enterContext(EtcdCluster(3, {"performance": {"raft_multiplier": 5}}))
+        cluster = self.enterContext(EtcdCluster(3, {"performance": {"raft_multiplier": 5},
+                                                    "storage": {"checkpoint_interval": "1s"}}))
         leader = cluster.wait_until_complete()
         etcd = self.enterContext(Etcd(leader.etcd_address))
         for number in range(30):
             etcd.put(f"{'kept' if number < 5 else 'gone'}/{number}", "v" * 1_000_000)
+        eventually(lambda: all((state_bytes(one) or 0) > 30e6 for one in cluster.members),
+                   "the values are not stored")
         etcd.call("DeleteRange", **etcd_client.prefix("gone/"))
         etcd.call("Compact", revision=etcd.put("last"), physical=True)
 
@@ -137,8 +140,6 @@ class Defragmenting(unittest.TestCase):
                     return number
             raise AssertionError
 
-        eventually(lambda: all((state_bytes(one) or 0) > 30e6 for one in cluster.members),
-                   "the values are not stored")
         before = {one.node: state_bytes(one) for one in cluster.members}
         follower = next(one for one in cluster.members if one is not leader)
         is_done = threading.Event()

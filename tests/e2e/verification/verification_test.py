@@ -42,7 +42,7 @@ class Writer(threading.Thread):
             number += 1
             server = self.cluster.members[number % len(self.cluster.members)]
             try:
-                # The second key is overwritten, so it waits in the write buffer.
+                # The second key is overwritten, so it waits in the memtable.
                 server.put("/v1/kv/latest", str(number), timeout=2)
                 if server.put(f"/v1/kv/load/{number}", "x", timeout=2).status == 200:
                     self.acknowledged.add(f"load/{number}")

@@ -144,8 +144,8 @@ TEST_F(CrashExplorer, notices_a_pin_that_is_dropped_before_the_checkpoint_is_dur
   expect_caught();
 }
 
-TEST_F(CrashExplorer, notices_a_checkpoint_without_the_write_buffer) {
-  daemon::Checkpointer::mutant.skips_write_buffer = true;
+TEST_F(CrashExplorer, notices_a_checkpoint_in_the_middle_of_a_flush) {
+  daemon::Checkpointer::mutant.begins_amid_flush = true;
   expect_caught();
 }
 

@@ -115,10 +115,8 @@ Result<void> Machine::start(Expected& expected) {
   store_options.directory = directory_ + "/state";
   store_options.map_bytes = 64 << 20;
   store_options.checkpoint_ms = 0;
-  store_options.shared_commit_bytes = rng_.chance(1, 2) ? 16 << 10 : 0;
-  if (store_options.shared_commit_bytes != 0) store_options.buffered_tables = "k";
-  store_options.write_buffer_bytes = 32 << 10;
-  store_options.flush_slice_rows = 1;
+  store_options.memtable_bytes = rng_.chance(1, 2) ? 32 << 10 : 1 << 10;
+  store_options.commit_bytes = rng_.chance(1, 2) ? 16 << 10 : 1 << 20;
   store_options.worker = [this](std::function<void()> job) { store_jobs_.push_back(job); };
   raft::WalOptions wal_options;
   wal_options.directory = directory_ + "/wal";
@@ -286,9 +284,8 @@ bool Machine::run_one(Jobs& jobs) {
 }
 
 Result<void> Machine::verify(Expected& expected) {
-  // Once it has a reader for another thread, the store keeps recent rows for the rest of its life.
   const auto reader = seed_ % 2 == 0 ? store_->make_reader() : store_->make_thread_reader();
-  const daemon::ReadSnapshot snapshot = reader->open_lasting();
+  const daemon::ReadSnapshot snapshot = reader->open();
   std::uint64_t hash = 0;
   std::uint64_t rows = 0;
   snapshot.rows().scan("", [&](std::string_view key, std::string_view row) {
@@ -297,7 +294,7 @@ Result<void> Machine::verify(Expected& expected) {
     return true;
   });
   const std::uint64_t index = snapshot.applied().index;
-  const daemon::GenerationStore::Frozen sums = store_->freeze();
+  const daemon::StateSums sums = store_->freeze().sums();
   if (hash != expected.hash_at(index)) {
     return fail(ErrorCode::corrupt, fmt::format("the state at index {} is not right", index));
   }

@@ -1,6 +1,7 @@
 #include "tests/unit/daemon_http/server_fixture.h"
 
 #include <algorithm>
+#include <thread>
 #include <utility>
 
 #include "api/http/target.h"
@@ -46,6 +47,7 @@ class MemorySnapshot final : public ReadSnapshot::Impl, private ReadRows {
     });
   }
   void count(std::string_view row) const {
+    if (std::this_thread::get_id() != loop_thread_) return;
     most_.rows = std::max(most_.rows, ++cost_.rows);
     most_.bytes = std::max(most_.bytes, cost_.bytes += row.size());
   }
@@ -53,6 +55,7 @@ class MemorySnapshot final : public ReadSnapshot::Impl, private ReadRows {
   const ReadRows& rows_;
   ReadCost& most_;
   mutable ReadCost cost_;
+  const std::thread::id loop_thread_ = std::this_thread::get_id();
 };
 
 class MemoryReader final : public Reader {
@@ -61,14 +64,10 @@ class MemoryReader final : public Reader {
   ReadSnapshot open() override {
     return ReadSnapshot(std::make_unique<MemorySnapshot>(rows_, most_));
   }
-  ReadSnapshot open_lasting() override {
-    return ReadSnapshot(std::make_unique<MemorySnapshot>(rows_, off_the_loop_));
-  }
 
  private:
   const ReadRows& rows_;
   ReadCost& most_;
-  ReadCost off_the_loop_;
 };
 
 class FakeRenewals final : public SessionRenewals {

@@ -88,6 +88,18 @@ TEST_F(FairShare, counts_the_bytes_that_a_command_adds_to_the_log) {
   EXPECT_EQ(proposals.take(64 << 20).size(), 3U);
 }
 
+TEST_F(FairShare, applies_nothing_while_the_store_is_full) {
+  start_leading();
+  store.has_full_memtable = true;
+  const Answer answer = write_as(careless);
+  settle();
+  EXPECT_FALSE(answer->has_value());
+  store.has_full_memtable = false;
+  store.room();
+  settle();
+  EXPECT_TRUE(answer->value().has_value());
+}
+
 /// Lets each written row take a millisecond.
 class SlowRows final : public ApplyObserver, public Rows {
  public:

@@ -70,6 +70,8 @@ class FakeStore : public Store {
   std::unique_ptr<WriteBatch> begin() override { return std::make_unique<Batch>(*this); }
   std::unique_ptr<Reader> make_reader() override { return std::make_unique<FakeReader>(*this); }
   void on_checkpoint(std::function<void(AppliedPosition)> done) override { checkpoint = done; }
+  bool is_full() const override { return has_full_memtable; }
+  void on_room(std::function<void()> resume) override { room = resume; }
   void start_checkpoint() override {}
   void hold_checkpoints(bool is_held) override { are_checkpoints_held = is_held; }
   void close() override {}
@@ -77,8 +79,9 @@ class FakeStore : public Store {
   const MemoryRows& rows() const { return rows_; }
 
   std::function<void(AppliedPosition)> checkpoint;
-  Usage use{
-      .data_bytes = 0, .file_bytes = 0, .disk_free_bytes = 1ull << 40, .rows = 0, .state_hash = 0};
+  Usage use{.data_bytes = 0, .file_bytes = 0, .disk_free_bytes = 1ull << 40};
+  bool has_full_memtable = false;
+  std::function<void()> room;
   int commits = 0;
   bool are_checkpoints_held = false;
 

@@ -26,7 +26,7 @@ TEST_F(SnapshotTest, is_named_by_the_hash_of_its_bytes) {
   const auto header = verify_snapshot(one->snapshots->path(made->id), made->id);
   ASSERT_TRUE(header) << header.error().message;
   EXPECT_EQ(header->rows, 101u);
-  EXPECT_EQ(header->state_hash, one->store->usage().state_hash);
+  EXPECT_EQ(header->state_hash, one->store->freeze().sums().state_hash);
   EXPECT_EQ(header->revision, 1u);
 }
 
@@ -79,8 +79,8 @@ TEST_F(SnapshotTest, is_received_in_chunks_verified_and_put_in_place) {
   two->install(*made);
   EXPECT_TRUE(told);
   EXPECT_EQ(two->store->applied(), one->store->applied());
-  EXPECT_EQ(two->store->usage().state_hash, one->store->usage().state_hash);
-  EXPECT_EQ(two->store->usage().rows, one->store->usage().rows);
+  EXPECT_EQ(two->store->freeze().sums().state_hash, one->store->freeze().sums().state_hash);
+  EXPECT_EQ(two->store->freeze().sums().rows, one->store->freeze().sums().rows);
   ASSERT_TRUE(two->store->origin());
   EXPECT_EQ(two->store->origin()->configuration, raft::encode_configuration(one->configuration));
   EXPECT_EQ(two->make()->id, made->id) << "who has received it makes the same";
@@ -115,7 +115,7 @@ TEST_F(SnapshotTest, reception_goes_on_after_a_restart) {
   EXPECT_EQ(two->snapshots->partial()->next_offset, 300'000u);
   ASSERT_TRUE(two->receive(*made, 300'000, one->read(made->id, 300'000, made->size)));
   two->install(*made);
-  EXPECT_EQ(two->store->usage().state_hash, one->store->usage().state_hash);
+  EXPECT_EQ(two->store->freeze().sums().state_hash, one->store->freeze().sums().state_hash);
   two->open();
   EXPECT_FALSE(two->snapshots->partial());
 }

@@ -46,7 +46,7 @@ std::vector<std::string> look_around(const ReadRows& rows, std::uint64_t seed) {
 class Cursors : public StoreTest, public testing::WithParamInterface<std::uint64_t> {};
 
 TEST_P(Cursors, find_the_same_as_a_model_while_pages_split_merge_and_are_replaced) {
-  options.shared_commit_bytes = GetParam();
+  options.memtable_bytes = GetParam();
   open();
   const auto reader = store->make_reader();
   Rng rng(7);
@@ -70,7 +70,7 @@ TEST_P(Cursors, find_the_same_as_a_model_while_pages_split_merge_and_are_replace
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(SharedCommitBytes, Cursors, testing::Values(0, 200'000));
+INSTANTIATE_TEST_SUITE_P(MemtableBytes, Cursors, testing::Values(100, 200'000));
 
 }  // namespace
 }  // namespace conclave::daemon

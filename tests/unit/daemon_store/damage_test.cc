@@ -47,8 +47,7 @@ class StoreDamage : public StoreTest {
 TEST_F(StoreDamage, checkpoint_file_torn_while_it_was_written_leaves_the_one_before) {
   fill();
   put(21, "new", "row");
-  run_steps();  // On a slow machine pages are written out between checkpoints.
-  store->start_checkpoint();
+  flush();
   step();
   step();
   step();  // The file is written, not synced.
@@ -65,6 +64,7 @@ TEST_F(StoreDamage, older_checkpoint_is_refused_once_its_pages_were_used_again) 
     put(index, "key " + std::to_string(index), std::string(1500, 'x'));
     if (index % 5 == 0 && index < 56) checkpoint();
   }
+  flush();
   abandon();
   flip(newest_checkpoint(), 4096 + 100);
   // The page of the database list now holds other rows.

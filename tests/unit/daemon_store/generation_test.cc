@@ -54,8 +54,8 @@ class GenerationTest : public StoreTest {
       return true;
     });
     EXPECT_TRUE(found == expected);
-    EXPECT_EQ(store->usage().state_hash, expected.state_hash());
-    EXPECT_EQ(store->usage().rows, expected.size());
+    EXPECT_EQ(store->freeze().sums().state_hash, expected.state_hash());
+    EXPECT_EQ(store->freeze().sums().rows, expected.size());
   }
   std::string directory_of(int number) const {
     return options.directory + "/000000000000000" + std::to_string(number);

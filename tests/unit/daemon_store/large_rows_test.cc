@@ -15,6 +15,7 @@ TEST_F(StoreTest, large_rows_fill_their_pages_and_are_rewritten_in_place) {
       commit(++index, [&](Rows& rows) {
         for (std::size_t n = from; n < count; n += step) rows.put(key(n), row);
       });
+      checkpoint();
     };
     const std::uint64_t before = store->usage().data_bytes;
     for (std::size_t part = 0; part < 6; ++part) write(part, 6, std::string(size, 'a'));

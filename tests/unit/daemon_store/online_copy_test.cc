@@ -15,7 +15,7 @@
 namespace conclave::daemon::online_copy_test {
 namespace {
 
-enum class Mode : std::uint8_t { plain, buffered, sync_full };
+enum class Mode : std::uint8_t { plain, small_memtable, sync_full };
 
 class OnlineCopyTest : public StoreTest, public testing::WithParamInterface<Mode> {
  protected:
@@ -25,10 +25,7 @@ class OnlineCopyTest : public StoreTest, public testing::WithParamInterface<Mode
     store.reset();
     std::filesystem::remove_all(options.directory);
     options.sync_full = GetParam() == Mode::sync_full;
-    if (GetParam() == Mode::buffered) {
-      options.shared_commit_bytes = 1 << 20;
-      options.buffered_tables = "b";
-    }
+    if (GetParam() == Mode::small_memtable) options.memtable_bytes = 1000;
     open();
     model = {};
     hashes.clear();
@@ -106,7 +103,7 @@ TEST_P(OnlineCopyTest, keeps_all_writes_and_removes_the_old_file_despite_an_idle
   const auto idle = store->make_reader();
   const auto on_thread = store->make_thread_reader();
   write(1);
-  static_cast<void>(idle->open_lasting());
+  static_cast<void>(idle->open());
   static_cast<void>(on_thread->open());
   ASSERT_TRUE(run_copy(100));
   EXPECT_TRUE(stored_rows() == model);
@@ -147,7 +144,7 @@ TEST_P(OnlineCopyTest, an_abandoned_copy_leaves_no_files_and_lets_the_log_be_cut
 }
 
 INSTANTIATE_TEST_SUITE_P(Modes, OnlineCopyTest,
-                         testing::Values(Mode::plain, Mode::buffered, Mode::sync_full));
+                         testing::Values(Mode::plain, Mode::small_memtable, Mode::sync_full));
 
 }  // namespace
 }  // namespace conclave::daemon::online_copy_test

@@ -79,11 +79,20 @@ class StoreTest : public testing::Test {
     while (step()) {
     }
   }
-  /// A whole checkpoint.
-  void checkpoint() {
+  /// Runs flushes and checkpoints to their end.
+  void settle() {
+    while (step() || main->run_ready() > 0) continue;
+  }
+  /// Flushes the memtable, and stops before the first step of its checkpoint.
+  void flush() {
     store->start_checkpoint();
     run_steps();
     main->run_ready();
+  }
+  /// A whole checkpoint.
+  void checkpoint() {
+    store->start_checkpoint();
+    settle();
   }
 
   std::string generation() const { return options.directory + "/0000000000000001"; }

@@ -14,8 +14,8 @@ namespace {
 TEST_F(StoreTest, begins_empty) {
   open();
   EXPECT_EQ(store->applied(), AppliedPosition{});
-  EXPECT_EQ(store->usage().rows, 0u);
-  EXPECT_EQ(store->usage().state_hash, 0u);
+  EXPECT_EQ(store->freeze().sums().rows, 0u);
+  EXPECT_EQ(store->freeze().sums().state_hash, 0u);
 }
 
 TEST_F(StoreTest, committed_rows_and_position_are_seen_together) {
@@ -33,91 +33,7 @@ TEST_F(StoreTest, batch_that_is_not_committed_leaves_nothing) {
   put(1, "a", "1");
   store->begin()->rows().put("a", "2");
   EXPECT_EQ(get("a"), "1");
-  EXPECT_EQ(store->usage().rows, 1u);
-}
-
-/// Batches that share a transaction: what differs from one transaction each.
-class SharedCommits : public StoreTest {
- protected:
-  SharedCommits() { options.shared_commit_bytes = 1 << 10; }
-  std::uint64_t commits() {
-    const std::string text = metrics.prometheus_text();
-    const std::string name = "consul_store_commit_count ";
-    return std::stoull(text.substr(text.find("\n" + name) + 1 + name.size()));
-  }
-};
-
-TEST_F(SharedCommits, are_not_needed_to_look) {
-  open();
-  const auto reader = store->make_reader();
-  put(1, "a", "1");
-  put(2, "b", std::string(10'000, 'b'));
-  put(3, "c", "3");
-  {
-    const ReadSnapshot snapshot = reader->open();
-    EXPECT_EQ(snapshot.applied().index, 3u);
-    const auto row = snapshot.rows().get("a");
-    const auto large = snapshot.rows().get("b");
-    std::string seen;
-    snapshot.rows().scan("", [&](std::string_view key, std::string_view) {
-      seen += key;
-      return snapshot.rows().get(key).has_value();
-    });
-    EXPECT_EQ(seen, "abc");
-    EXPECT_EQ(row, "1") << "views live as long as the snapshot";
-    EXPECT_EQ(large, std::string(10'000, 'b'));
-  }
-  put(4, "a", "4");
-  EXPECT_EQ(reader->open().rows().get("a"), "4");
-}
-
-TEST_F(SharedCommits, are_made_for_lasting_snapshots) {
-  open();
-  const auto reader = store->make_reader();
-  put(1, "a", "1");
-  EXPECT_EQ(reader->open().rows().get("a"), "1");
-  EXPECT_EQ(commits(), 0u);
-  const ReadSnapshot lasting = reader->open_lasting();
-  EXPECT_EQ(commits(), 1u);
-  put(2, "a", "2");
-  EXPECT_EQ(lasting.rows().get("a"), "1");
-  EXPECT_EQ(reader->open().rows().get("a"), "2");
-}
-
-TEST_F(SharedCommits, do_not_let_a_batch_change_what_somebody_looks_at) {
-  open();
-  const auto reader = store->make_reader();
-  put(1, "a", "1");
-  const ReadSnapshot snapshot = reader->open();
-  EXPECT_DEATH(put(2, "a", "2"), "must end in the loop iteration that opened it");
-}
-
-TEST_F(SharedCommits, are_made_when_enough_was_written) {
-  open();
-  for (std::uint64_t index = 1; index <= 8; ++index) {
-    put(index, "key", std::string(300, 'x'));
-    EXPECT_EQ(get("key"), std::string(300, 'x'));
-  }
-  EXPECT_EQ(commits(), 2u);
-}
-
-TEST_F(SharedCommits, are_made_before_a_checkpoint) {
-  open();
-  put(1, "a", "1");
-  checkpoint();
-  put(2, "a", "2");
-  abandon();
-  open();
-  EXPECT_EQ(store->applied().index, 1u);
-  EXPECT_EQ(get("a"), "1");
-}
-
-TEST_F(SharedCommits, are_made_when_the_store_closes) {
-  open();
-  put(1, "a", "1");
-  store->close();
-  open();
-  EXPECT_EQ(store->applied().index, 1u);
+  EXPECT_EQ(store->freeze().sums().rows, 1u);
 }
 
 TEST_F(StoreTest, snapshot_does_not_see_later_commits_and_the_next_one_does) {
@@ -195,8 +111,8 @@ TEST_F(StoreTest, rows_of_any_size_come_back) {
       }
     }
   });
-  EXPECT_EQ(store->usage().rows, model.size());
-  EXPECT_EQ(store->usage().state_hash, model.state_hash());
+  EXPECT_EQ(store->freeze().sums().rows, model.size());
+  EXPECT_EQ(store->freeze().sums().state_hash, model.state_hash());
   model.scan("", [&](std::string_view key, std::string_view row) {
     EXPECT_EQ(get(key), row) << key.size() << " " << row.size();
     return true;
@@ -237,7 +153,7 @@ TEST_F(StoreTest, random_operations_agree_with_a_model_across_commits_checkpoint
         ASSERT_EQ(rows.get(key), model.get(key));
       }
     });
-    ASSERT_EQ(store->usage().rows, model.size());
+    ASSERT_EQ(store->freeze().sums().rows, model.size());
     if (rng.chance(1, 20)) checkpoint();
     if (rng.chance(1, 50)) {
       checkpoint();
@@ -247,7 +163,7 @@ TEST_F(StoreTest, random_operations_agree_with_a_model_across_commits_checkpoint
   }
   const auto reader = store->make_reader();
   EXPECT_EQ(contents(reader->open().rows()), contents(model));
-  EXPECT_EQ(store->usage().state_hash, model.state_hash());
+  EXPECT_EQ(store->freeze().sums().state_hash, model.state_hash());
 }
 
 TEST_F(StoreTest, checkpoint_reports_the_applied_position_on_main) {
@@ -255,7 +171,7 @@ TEST_F(StoreTest, checkpoint_reports_the_applied_position_on_main) {
   AppliedPosition reported;
   store->on_checkpoint([&](AppliedPosition applied) { reported = applied; });
   put(3, "a", "1");
-  store->start_checkpoint();
+  flush();
   put(4, "a", "2");
   while (step()) {
   }
@@ -293,7 +209,7 @@ TEST_F(StoreTest, checkpoint_that_waited_holds_what_is_committed_when_it_begins)
 }
 
 TEST_F(StoreTest, checkpoint_starts_by_itself_after_enough_bytes) {
-  options.checkpoint_bytes = 1000;
+  options.memtable_bytes = 1000;
   open();
   std::uint64_t reported = 0;
   store->on_checkpoint([&](AppliedPosition applied) { reported = applied.index; });
@@ -327,7 +243,7 @@ TEST_F(StoreTest, restart_in_the_middle_of_a_checkpoint_goes_back_to_the_one_bef
     put(base + 1, "a", std::to_string(base + 1));
     checkpoint();
     put(base + 2, "a", "lost");
-    store->start_checkpoint();
+    flush();
     for (int i = 0; i < steps_done; ++i) step();
     abandon();
     open();
@@ -341,7 +257,7 @@ TEST_F(StoreTest, close_takes_a_last_checkpoint_even_in_the_middle_of_one) {
   std::uint64_t reported = 0;
   store->on_checkpoint([&](AppliedPosition applied) { reported = applied.index; });
   put(1, "a", "1");
-  store->start_checkpoint();
+  flush();
   step();
   put(2, "a", "2");
   store->close();
@@ -359,8 +275,7 @@ TEST_F(StoreTest, held_checkpoints_wait_and_close_takes_none) {
   checkpoint();
   EXPECT_EQ(reported, 0u);
   store->hold_checkpoints(false);
-  run_steps();
-  main->run_ready();
+  settle();
   EXPECT_EQ(reported, 1u);
   store->hold_checkpoints(true);
   put(2, "a", "2");

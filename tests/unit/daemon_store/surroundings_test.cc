@@ -35,6 +35,7 @@ TEST_F(Surroundings, state_opens_while_an_external_reader_predates_the_restart) 
   checkpoint();
   const OutsideReader reader(generation());
   for (std::uint64_t index = 2; index < 10; ++index) put(index, "later", std::to_string(index));
+  flush();
   abandon();  // Simulate a kill: the log holds everything after the checkpoint.
   open();
   EXPECT_EQ(store->applied().index, 1u);

@@ -81,9 +81,7 @@ class Hashing : public StoreTest {
   StateHasher hasher;
 };
 
-TEST_F(Hashing, sees_the_frozen_state_with_its_write_buffer) {
-  options.shared_commit_bytes = 1 << 20;
-  options.buffered_tables = "k";
+TEST_F(Hashing, sees_the_frozen_state_with_its_memtable) {
   open();
   MemoryRows expected;
   for (std::uint64_t index = 1; index <= 2; ++index) {

@@ -36,6 +36,11 @@
 namespace conclave::cli {
 namespace {
 
+daemon::ReplicaOptions with_prefetching(daemon::ReplicaOptions options) {
+  options.prefetches = true;
+  return options;
+}
+
 constexpr Nanos quota_recount_period = std::chrono::seconds(1);
 /// Recounting takes at most a twentieth of the main loop's time.
 constexpr int quota_rest_per_work = 20;
@@ -153,7 +158,7 @@ daemon::ServerOptions server_options(const RoleParts& parts) {
       .store = store_options(config, identity),
       .log_segment_bytes = static_cast<std::uint64_t>(config.log_segment_bytes),
       .raft = raft_options(config),
-      .replica = config.replica,
+      .replica = with_prefetching(config.replica),
       .large_reads = large_read_options(config, identity),
       .membership = server_membership_options(config, identity, parts.main),
       .federation = federation_options(config, identity, parts.main, parts.ports.wan.has_value()),

@@ -48,13 +48,26 @@ ThreadTimes DiskWatch::thread_times() {
   return times;
 }
 
-void DiskWatch::tick(raft::DiskSpace space) {
+/// Reports the ticks for which applying has waited for another thread's reads or writes. A flush
+/// also takes much CPU, so a wait for one counts only if it is long.
+void DiskWatch::count_stall(bool is_prefetching) {
+  constexpr std::uint64_t long_stall_ticks = 40;
+  const bool has_moved = std::exchange(last_applied_, context_.applied()) != context_.applied();
+  const bool is_stalled = !has_moved && (is_prefetching || context_.store.is_full());
+  const bool was_reading = std::exchange(was_prefetching_, is_prefetching);
+  if (is_stalled && ++stalled_ticks_ < long_stall_ticks) return;
+  if (is_stalled || was_reading) context_.host->was_blocked_by_disk(stalled_ticks_);
+  stalled_ticks_ = 0;
+}
+
+void DiskWatch::tick(raft::DiskSpace space, bool is_prefetching) {
   raft::Host& host = *context_.host;
   if (context_.options.own_timer) {
     const ThreadTimes now = thread_times();
     const Nanos blocked = time_blocked(std::exchange(last_tick_, now), now, tick_length());
     host.was_blocked_by_disk(static_cast<std::uint64_t>(blocked / tick_length()));
   }
+  count_stall(is_prefetching);
   host.set_disk_space(space);
   const bool was_transferring = !host.node().transfer_target().value.empty();
   host.tick();

@@ -27,12 +27,13 @@ class DiskWatch {
   DiskWatch(ReplicaContext& context, Metrics& metrics);
 
   /// Ticks the host.
-  void tick(raft::DiskSpace space);
+  void tick(raft::DiskSpace space, bool is_prefetching);
   /// Call it before entries up to `through` are applied.
   void will_apply(raft::Index through);
 
  private:
   ThreadTimes thread_times();
+  void count_stall(bool is_prefetching);
   void report();
   void report_hand_over();
   std::uint64_t longest_wait_ms() const;
@@ -41,6 +42,9 @@ class DiskWatch {
   ReplicaContext& context_;
   Descriptor scheduler_statistics_;  ///< Of the main thread.
   ThreadTimes last_tick_;
+  raft::Index last_applied_;  ///< At the last tick.
+  std::uint64_t stalled_ticks_ = 0;
+  bool was_prefetching_ = false;
   bool was_slow_ = false;
   Gauge& slow_seconds_;
   Counter& hand_overs_;

@@ -399,7 +399,7 @@ std::optional<ReadSnapshot> Watches::open_for(LargeJob& job) {
   job.number = ++query.evaluations;
   query.again = false;
   query.missed = false;
-  ReadSnapshot snapshot = reader.open_lasting();
+  ReadSnapshot snapshot = reader.open();
   job.revision = read_meta(snapshot.rows()).revision;
   return snapshot;
 }

@@ -34,7 +34,7 @@ Task<GrpcResult<ListBody>> render_large(Keyspace* keyspace, const Client* client
   Condition ended(keyspace->context.loop);
   keyspace->large_reads.submit(
       {.home = keyspace->context.loop,
-       .open = [&] { return std::optional(Guard::open(keyspace->context.reader).open_lasting()); },
+       .open = [&] { return std::optional(Guard::open(keyspace->context.reader).open()); },
        .evaluate =
            [&](const ReadRows& rows, ListOutput& output) {
              fault = render_into(output, rows, client->encoding, ids, write);

@@ -268,7 +268,7 @@ void ServerHost::read_large(const Client& client, LargeRead large) {
          bool has_begun = false;
          std::optional<ReadSnapshot> state = at_published_state([&] { has_begun = begin(); });
          if (!has_begun) return std::nullopt;
-         return state ? std::move(*state) : Guard::open(context_.reader).open_lasting();
+         return state ? std::move(*state) : Guard::open(context_.reader).open();
        },
        .evaluate =
            [evaluate = std::move(large.evaluate)](const ReadRows& rows, ListOutput&) {

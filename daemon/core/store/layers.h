@@ -1,0 +1,99 @@
+#pragma once
+
+/// The state as every thread reads it: the active memtable, over the one that is being flushed,
+/// over LMDB. LMDB may have any part of the flushing memtable, because that hides the same keys. It
+/// has nothing of the active one, since the store replaces the layers before it begins a flush.
+
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "daemon/core/store/lmdb_rows.h"
+#include "daemon/core/store/memtable.h"
+
+namespace conclave::daemon {
+
+struct Layers {
+  std::shared_ptr<Environment> environment;
+  std::shared_ptr<const Memtable> flushing;  ///< nullptr = none.
+  std::shared_ptr<Memtable> active;
+
+  friend bool operator==(const Layers&, const Layers&) = default;
+};
+
+/// A memtable at the end of one batch, over the rows below it.
+struct MemtableRows final : ReadRows {
+  MemtableRows(const Memtable& its_table, const ReadRows& rows_below)
+      : table(its_table), below(rows_below) {}
+
+  std::optional<std::string_view> get(std::string_view key) const override {
+    const auto written = table.find(batch, key);
+    return written ? *written : below.get(key);
+  }
+  void scan(std::string_view from, Visitor visit) const override {
+    table.scan(batch, below, "", from, visit);
+  }
+  void scan_prefix_from(std::string_view prefix, std::string_view from,
+                        Visitor visit) const override {
+    table.scan(batch, below, prefix, from, visit);
+  }
+
+  const Memtable& table;
+  const ReadRows& below;
+  std::uint32_t batch = table.newest().batch;
+};
+
+class SnapshotPool;
+
+/// One LMDB read transaction under the memtables. One thread at a time.
+class LayeredSnapshot final : public ReadSnapshot::Impl {
+ public:
+  explicit LayeredSnapshot(Layers layers);
+  ~LayeredSnapshot() override;
+  LayeredSnapshot(const LayeredSnapshot&) = delete;
+  LayeredSnapshot& operator=(const LayeredSnapshot&) = delete;
+
+  /// Moves on to the newest batch. It returns to `pool` at its end, unless that is nullptr.
+  void begin(std::shared_ptr<SnapshotPool> pool);
+  void end(std::unique_ptr<Impl> self) override;
+  const ReadRows& rows() const override { return active_; }
+  AppliedPosition applied() const override { return applied_; }
+  /// Looks up every key of the memtables in LMDB.
+  StateSums sums() const;
+  const Layers& layers() const { return layers_; }
+
+  // Only for the store's own snapshot, through which batches read and write.
+  void begin_batch();
+  void set(std::string_view key, Memtable::Row row);
+  /// The pages in use in this transaction, and the growth of the memtables.
+  std::uint64_t data_bytes() const;
+
+ private:
+  const Layers layers_;
+  MDB_txn* const txn_;
+  LmdbReadRows stored_;
+  const std::optional<MemtableRows> flushing_;
+  MemtableRows active_;
+  AppliedPosition applied_;
+  std::shared_ptr<SnapshotPool> pool_;
+};
+
+/// Snapshots that are not in use. They keep their LMDB transactions and cursors until the layers
+/// are replaced, so opening one calls no function of LMDB. Any thread.
+class SnapshotPool : public std::enable_shared_from_this<SnapshotPool> {
+ public:
+  explicit SnapshotPool(Layers layers) : layers_(std::move(layers)) {}
+
+  ReadSnapshot open();
+  void give_back(std::unique_ptr<LayeredSnapshot> snapshot);
+  void replace(Layers layers);
+
+ private:
+  std::mutex mutex_;
+  Layers layers_;
+  std::vector<std::unique_ptr<LayeredSnapshot>> idle_;
+};
+
+}  // namespace conclave::daemon
