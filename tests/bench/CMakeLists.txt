@@ -9,6 +9,9 @@ conclave_program(NAME bench_stream
   SOURCES machine.cc histogram.cc stream.cc stream_clients.cc
   DEPS base_core fmt::fmt CLI11::CLI11)
 
+add_library(bench_puppet MODULE EXCLUDE_FROM_ALL cost/puppet.cc)
+target_compile_options(bench_puppet PRIVATE -fPIC -fno-lto -fvisibility=default)
+
 # The load generator is for release builds: what a sanitizer measures is the sanitizer.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT CONCLAVE_SANITIZE)
   conclave_program(NAME bench_load
