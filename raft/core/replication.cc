@@ -6,6 +6,8 @@
 namespace conclave::raft {
 namespace {
 
+constexpr std::uint64_t unapplied_entries_max = 32 << 10;
+
 /// Indexes rise by one after prev_log_index, and terms never fall and are not beyond the sender's.
 bool is_well_formed(const AppendEntries& request, Term sender_term) {
   Index index = request.prev_log_index;
@@ -119,6 +121,11 @@ void Node::State::on_append_entries(const Message& message, AppendEntries& reque
   heard_leader(message.from);
   heard->commit = std::max(heard->commit, request.leader_commit);
   if (is_installing() || !is_well_formed(request, message.term)) return;
+  // Entries stay in memory until they are applied, so a follower that cannot apply takes no more
+  // than a leader would hold. The leader repeats them after a heartbeat.
+  if (commit_index.value > applied_index.value + unapplied_entries_max ||
+      log.point_within(options.uncommitted_bytes_max, applied_index, commit_index) > applied_index)
+    return;
   // Committed entries match in every leader's log (Leader Completeness), even if they were removed
   // here.
   if (request.prev_log_index >= commit_index &&

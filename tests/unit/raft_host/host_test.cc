@@ -84,6 +84,25 @@ Node node_of(const std::vector<std::string>& names, std::uint64_t commands = 0) 
   return Node(NodeId{"a"}, test_options(), std::move(initial), Rng(1));
 }
 
+TEST(FollowingHost, takes_a_bounded_backlog_while_it_cannot_apply) {
+  Ports ports;
+  ports.synchronous = true;
+  Host host(node_of({"a", "b", "c"}), ports, ports, ports);
+  host.start();
+  const auto append = [&](std::string payload) {
+    const Index last = host.node().last_index();
+    const Entry entry{Term{1}, next(last), EntryKind::command, std::move(payload)};
+    host.receive({{"b"}, {"a"}, Term{1}, AppendEntries{last, Term{1}, {entry}, entry.index}});
+    return host.node().last_index() == entry.index;
+  };
+  EXPECT_TRUE(append(ports.slow));
+  EXPECT_TRUE(append(std::string(test_options().uncommitted_bytes_max, 'x')));
+  EXPECT_FALSE(append("more"));
+  ports.slow = "nothing";
+  host.apply_rest();
+  EXPECT_TRUE(append("more"));
+}
+
 class LoneHost : public testing::Test {
  protected:
   void lead() {
