@@ -292,9 +292,13 @@ Store::Usage LmdbStore::usage() const {
       static_cast<double>(active->memory_bytes() + (flushing ? flushing->memory_bytes() : 0)));
   MDB_envinfo info{};
   mdb_env_info(environment->handle(), &info);
+  // The next flushes will take that much of the disk at least.
+  const auto owed = static_cast<std::uint64_t>(std::max<std::int64_t>(
+      active->growth_bytes() + (flushing ? flushing->growth_bytes() : 0), 0));
+  const std::uint64_t free = free_disk_bytes(options_.directory).value_or(0);
   return last_usage_ = {.data_bytes = own_->data_bytes(),
                         .file_bytes = (info.me_last_pgno + 1) * lmdb_page_bytes,
-                        .disk_free_bytes = free_disk_bytes(options_.directory).value_or(0)};
+                        .disk_free_bytes = free - std::min(free, owed)};
 }
 
 Result<std::unique_ptr<GenerationStore>> Store::open(const StoreOptions& options, Loop& main,

@@ -150,7 +150,7 @@ FileShrinker::FileShrinker(const ServerCore& core, bool is_automatic)
 JobResult FileShrinker::sample_file() {
   core_.snapshots.remove_transferred();
   const Store::Usage usage = core_.store.usage();
-  file_bytes_.set(static_cast<double>(usage.file_bytes));
+  file_bytes_.set(static_cast<double>(std::max(usage.file_bytes, usage.data_bytes)));
   is_due_ = is_worth_shrinking(usage, std::exchange(used_before_, usage.data_bytes)) &&
             is_automatic_ && core_.clock.boot_now() >= next_automatic_run_ &&
             check_room_for_copy(usage, core_.free_space_min_bytes).has_value();
