@@ -406,6 +406,7 @@ Task<Result<std::string>> ClusterJoin::on_introduce(std::string body, bool may_s
   if (said->card.node.id.empty()) {
     Introduction own = own_introduction();
     if (parts_.replica.leader().is_leader) own.leader_address = own.card.rpc_address;
+    if (own.servers.empty()) own.servers = history_.servers_left_behind();
     own.history = history_.answer_inquiry(may_serve ? said->card.rpc_address : "");
     co_return api::encode_record(own);
   }

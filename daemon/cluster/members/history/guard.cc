@@ -77,6 +77,11 @@ std::string HistoryGuard::obstacle() const {
   return holds_back() || !parts_.card().is_initialised() ? obstacle_ : "";
 }
 
+std::vector<std::string> HistoryGuard::servers_left_behind() const {
+  if (stage_ != ClusterHistory::Stage::abandoned) return {};
+  return note_.former_servers;
+}
+
 std::unexpected<Error> HistoryGuard::refusal() const {
   return fail(ErrorCode::unavailable,
               parts_.card().node.node + " serves nothing: " +
@@ -367,7 +372,11 @@ Result<void> HistoryGuard::abandon(const std::string& reason) {
   obstacle_ = "it has given way, since " + reason;
   log_error("server", "this server serves nothing: {}. Run `conclave doctor`", obstacle_);
   if (reason == note_.abandoned) return {};
-  return store({.former_servers = note_.former_servers, .abandoned = reason});
+  std::vector<std::string> servers = note_.former_servers;
+  for (const raft::Server& server : parts_.raft.configuration().servers) {
+    if (std::ranges::count(servers, server.address) == 0) servers.push_back(server.address);
+  }
+  return store({.former_servers = std::move(servers), .abandoned = reason});
 }
 
 }  // namespace conclave::daemon

@@ -31,6 +31,9 @@ class HistoryGuard {
   std::string obstacle() const;
   /// The answer to other nodes while it holds back.
   std::unexpected<Error> refusal() const;
+  /// The servers that this one knew when it gave way. Those that joined it may know of no rival, so
+  /// the rival must find them through this server.
+  std::vector<std::string> servers_left_behind() const;
   /// The leaders of other histories that run beside this one, and former servers that refuse it.
   std::vector<ForeignServer> rivals() const;
 

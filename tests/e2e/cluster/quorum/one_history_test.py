@@ -129,11 +129,13 @@ class OneHistory(unittest.TestCase):
         for server in (*servers, original):
             server.stop()
         self.serves(original.start())
-        for server in reversed(servers):
-            server.arguments = []
-            server.start(wait=False)
-        for server in servers:
-            self.stays_out(server, "leads the original cluster")
+        # The last one can be found only through a server that has given way already.
+        for group in (servers[:2], servers[2:]):
+            for server in reversed(group):
+                server.arguments = []
+                server.start(wait=False)
+            for server in group:
+                self.stays_out(server, "leads the original cluster")
         self.serves(original)
 
     def test_a_server_that_is_about_to_restart_obeys_sigterm(self) -> None:
