@@ -59,6 +59,7 @@ void ReadySocket::close() {
   if (!is_open()) return;
   leave();
   stop_waiting();
+  cancelled_at_end_.cancel();
 }
 
 void ReadySocket::cancel_at_end(CancelToken token) {

@@ -41,7 +41,7 @@ class ReadySocket {
   void wait_to_write(Callback callback);
   /// Records whether the last read may have left data. If so, wait_to_read() completes at once.
   void note_rest(bool may_have_more) { readable_ = may_have_more || ended_; }
-  /// Cancels the token when the peer closes its side, or now if it has. Replaces an earlier token.
+  /// Cancels the token when either side closes, or now if the peer has. Replaces an earlier token.
   void cancel_at_end(CancelToken token);
   void stop_waiting();
   void close();

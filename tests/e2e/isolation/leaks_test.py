@@ -117,6 +117,9 @@ class Leaks(unittest.TestCase):
             eventually(lambda: leaker.read(0.1) or leaker.has_paid, "nothing is evicted")
             other.read()
             self.assertFalse(other.has_paid)
+            other.open(5)
+            eventually(lambda: site.metric(site.server, "conclave_clients_evicted") >= 6, "too few")
+        eventually(lambda: self.is_released(site.server), "the evicted queries go on")
 
     def test_a_full_pool_of_jobs_refuses_only_its_largest_holder(self):
         site = self.start()
