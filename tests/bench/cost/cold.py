@@ -42,7 +42,8 @@ def run(arguments):
         leader = servers.leader()
         for first in range(0, KEYS, KEYS_PER_TRANSACTION):
             request(leader, "PUT", "/v1/txn", json.dumps([
-                {"KV": {"Verb": "set", "Key": str(one), "Value": base64.b64encode(value()).decode()}}
+                {"KV": {"Verb": "set", "Key": str(one),
+                        "Value": base64.b64encode(value()).decode()}}
                 for one in range(first, first + KEYS_PER_TRANSACTION)]).encode())
         servers.restart()
         leader = servers.leader()

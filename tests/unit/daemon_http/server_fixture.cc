@@ -1,7 +1,6 @@
 #include "tests/unit/daemon_http/server_fixture.h"
 
 #include <algorithm>
-#include <thread>
 #include <utility>
 
 #include "api/http/target.h"
@@ -47,7 +46,6 @@ class MemorySnapshot final : public ReadSnapshot::Impl, private ReadRows {
     });
   }
   void count(std::string_view row) const {
-    if (std::this_thread::get_id() != loop_thread_) return;
     most_.rows = std::max(most_.rows, ++cost_.rows);
     most_.bytes = std::max(most_.bytes, cost_.bytes += row.size());
   }
@@ -55,7 +53,6 @@ class MemorySnapshot final : public ReadSnapshot::Impl, private ReadRows {
   const ReadRows& rows_;
   ReadCost& most_;
   mutable ReadCost cost_;
-  const std::thread::id loop_thread_ = std::this_thread::get_id();
 };
 
 class MemoryReader final : public Reader {
@@ -208,7 +205,15 @@ struct ServerTest::Parts {
         large_reads({.spool = {.directory = testing::TempDir(), .free_bytes_min = 0},
                      .time_max = std::chrono::hours(1),
                      .short_time_max = std::chrono::hours(1)},
-                    metrics, [this](std::function<void()> step) { loop.post(std::move(step)); }),
+                    metrics,
+                    [this, &most = test.most_read_](std::function<void()> step) {
+                      // A server has other threads for these steps, so their reads do not count.
+                      loop.post([&most, step = std::move(step)] {
+                        const ReadCost on_the_loop = most;
+                        step();
+                        most = on_the_loop;
+                      });
+                    }),
         hub(loop, reader, large_reads, metrics),
         forwarder(loop, loop, test.replica_, rpc, Nanos{0}),
         core(idle_core(jobs, test.replica_, rpc, rpc, "n1")),

@@ -59,8 +59,9 @@ TEST_F(StoreDamage, checkpoint_file_torn_while_it_was_written_leaves_the_one_bef
 }
 
 TEST_F(StoreDamage, older_checkpoint_is_refused_once_its_pages_were_used_again) {
+  options.commit_bytes = 1;  // LMDB does not reuse what the pinned commit itself has freed.
   fill();
-  for (std::uint64_t index = 21; index <= 120; ++index) {
+  for (std::uint64_t index = 21; index <= 600; ++index) {
     put(index, "key " + std::to_string(index), std::string(1500, 'x'));
     if (index % 5 == 0 && index < 56) checkpoint();
   }
