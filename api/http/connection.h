@@ -37,6 +37,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   /// An accepted non-blocking socket, from now on the connection's. `tls`: nullptr = in the clear.
   Connection(std::shared_ptr<ServerState> server, int descriptor, const sockaddr_storage& from,
              const ListenerTls* tls);
+  // NOLINTNEXTLINE(bugprone-exception-escape): only a failed allocation can throw
   ~Connection() override { share_->detach(); }
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;

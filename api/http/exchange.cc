@@ -22,6 +22,7 @@ class ExchangeBody final : public MessageStream {
       : exchange_(std::move(exchange)), alarm_(loop.executor()) {
     exchange_->on_output = [this] { alarm_.ring_soon(); };
   }
+  // NOLINTNEXTLINE(bugprone-exception-escape): only a failed allocation can throw
   ~ExchangeBody() override { exchange_->cancel(); }
 
   Task<Result<std::string>> next() override {
@@ -56,6 +57,7 @@ class ParkedExchange final : public Parked {
     exchange_->is_input_ended = true;
     exchange_->note_input();
   }
+  // NOLINTNEXTLINE(bugprone-exception-escape): only a failed allocation can throw
   ~ParkedExchange() override {
     if (exchange_ != nullptr) exchange_->cancel();
   }
@@ -107,6 +109,7 @@ Exchange::Exchange(Executor loop, std::shared_ptr<ClientConnection> connection,
   if (group_ != nullptr) ++group_->exchanges;
 }
 
+// NOLINTNEXTLINE(bugprone-exception-escape): only a failed allocation can throw
 Exchange::~Exchange() {
   if (group_ == nullptr) return;
   --group_->exchanges;

@@ -89,6 +89,7 @@ bool FieldRules::has_valid_length(bool is_ended) const {
 class Http2Server final : public Multiplexer {
  public:
   Http2Server(Loop& loop, const ExchangeHandler& handler, Peer peer);
+  // NOLINTNEXTLINE(bugprone-exception-escape): only a failed allocation can throw
   ~Http2Server() override {
     close();
     nghttp2_session_del(session_);
