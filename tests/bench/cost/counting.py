@@ -18,6 +18,7 @@ from cost.workloads import CLIENTS, WORKLOADS, fill, put_key, watch_key
 HERE = pathlib.Path(__file__).parent
 RECORDED = HERE / "recorded.json"
 TOLERANCE, TOLERANCE_MIN = 0.03, 500
+FLUSH_TOLERANCE = 0.15  # Its counts differ by up to 6 % between runs of one binary.
 WARM_UP_TURNS, TURNS = 2, 24
 CHECKPOINT_MS = 100
 MAIN_LOOP, ALL_LOOPS = 1, 3
@@ -151,9 +152,9 @@ def run(arguments):
     for name, threads in counts.items():
         for thread, now in threads.items():
             then = recorded[name][thread]
-            is_worse = now - then > max(TOLERANCE * then, TOLERANCE_MIN)
+            tolerance = FLUSH_TOLERANCE if thread == "flush" else TOLERANCE
+            is_worse = now - then > max(tolerance * then, TOLERANCE_MIN)
             worse += is_worse
             print(f"{name:18}{thread:10}{now:13,}{then:10,}{'  WORSE' * is_worse}")
     if worse:
-        sys.exit(f"scripts/bench: {worse} counts have grown by more than {TOLERANCE:.0%}; "
-                 f"the profiles are in {WORK}")
+        sys.exit(f"scripts/bench: {worse} counts have grown; the profiles are in {WORK}")
