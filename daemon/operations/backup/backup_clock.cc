@@ -2,14 +2,37 @@
 
 #include <chrono>
 
+#include "base/core/text.h"
+
 namespace conclave::daemon::backup {
+
+void BackupClock::resume(std::string_view record, std::string_view boot_id) {
+  const std::size_t space = record.find(' ');
+  const auto offset = parse_i64(record.substr(0, space));
+  if (!offset || space == record.npos || boot_id.empty()) return;
+  if (record.substr(space + 1) != boot_id) {
+    unproven_until_ = host_.boot_now() + clock_step_patience;
+    return;
+  }
+  offset_ = recorded_offset_ = Nanos(*offset);
+}
+
+std::string BackupClock::new_record(std::string_view boot_id) {
+  constexpr Nanos precision = std::chrono::milliseconds(10);
+  const Nanos offset = host_.wall_now() - host_.boot_now();
+  if (host_.boot_now() < unproven_until_ || std::chrono::abs(offset - offset_) > clock_tolerance ||
+      std::chrono::abs(offset - recorded_offset_) <= precision)
+    return "";
+  recorded_offset_ = offset;
+  return std::to_string(offset.count()) + " " + std::string(boot_id);
+}
 
 void BackupClock::follow_host() {
   const Nanos now = host_.boot_now();
   const Nanos offset = host_.wall_now() - now;
   if (std::chrono::abs(offset - offset_) > clock_tolerance) {
     differs_since_ = differs_since_.value_or(now);
-    if (now - *differs_since_ < clock_step_patience) return;
+    if (now >= unproven_until_ && now - *differs_since_ < clock_step_patience) return;
   }
   offset_ = offset;
   differs_since_.reset();
@@ -17,6 +40,7 @@ void BackupClock::follow_host() {
 
 void BackupClock::follow_leader(Nanos leader_now) {
   offset_ = leader_now - host_.boot_now();
+  unproven_until_ = {};
   differs_since_.reset();
 }
 
@@ -24,7 +48,13 @@ Nanos BackupClock::time_of_entry(Nanos written, std::uint64_t cluster_time_ms) {
   const Nanos cluster_time = std::chrono::milliseconds(cluster_time_ms);
   // Cluster time never runs faster than a wall clock, so an entry is at least that much later.
   const Nanos earliest = entry_offset_ ? cluster_time + *entry_offset_ : written;
-  Nanos time = written < earliest - clock_tolerance ? earliest : written;
+  const bool is_backdated = written < earliest - clock_tolerance;
+  Nanos time = is_backdated ? earliest : written;
+  // Cluster time stands still without a leader, but the step of this host's own clock is known.
+  const Nanos host_now = host_.wall_now();
+  if ((is_backdated || !entry_offset_) && differs_since_ &&
+      std::chrono::abs(host_now - written) <= clock_tolerance)
+    time = std::max(time, written + (wall_now() - host_now));
   if (time > wall_now() + clock_tolerance) time = wall_now();
   entry_offset_ = time - cluster_time;
   return time;

@@ -5,6 +5,8 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <string_view>
 
 #include "base/run/clock.h"
 
@@ -23,6 +25,12 @@ class BackupClock final : public Clock {
   Nanos boot_now() const override { return host_.boot_now(); }
   Nanos wall_now() const override { return host_.boot_now() + offset_; }
 
+  /// Goes on from the record of an earlier process, so that a restart does not make a step count.
+  /// After a reboot nothing is known, and an early step is taken for the clock's synchronisation.
+  void resume(std::string_view record, std::string_view boot_id);
+  /// "" while the host's clock disagrees, and if the last record still holds.
+  std::string new_record(std::string_view boot_id);
+
   /// On the leader, and on a server that has no word from it. Call it every second or so.
   void follow_host();
   void follow_leader(Nanos leader_now);
@@ -34,6 +42,8 @@ class BackupClock final : public Clock {
  private:
   const Clock& host_;
   Nanos offset_;
+  Nanos recorded_offset_{};
+  Nanos unproven_until_{};              ///< Boot time.
   std::optional<Nanos> differs_since_;  ///< Boot time.
   std::optional<Nanos> entry_offset_;   ///< The last entry's time minus its cluster time.
 };

@@ -36,6 +36,8 @@ constexpr Nanos last_shipment_wait = 3s;
 constexpr Nanos overdue_grace = 10min;
 constexpr Nanos lag_max = 5min;
 constexpr Nanos risk_check_max = 5s;
+constexpr Nanos clock_write_max = 5s;
+constexpr const char* clock_file = "/backup-clock";
 
 constexpr std::string_view unshared_reason =
     "this server does not see the snapshot that another one has stored there";
@@ -95,6 +97,7 @@ Backups::Backups(const ServerCore& core, const api::BackupSchedule& configured)
     : core_(core),
       reader_(core_.store.make_reader()),
       configured_(configured),
+      boot_id_(read_file("/proc/sys/kernel/random/boot_id").value_or("")),
       clock_(core_.clock),
       log_(clock_),
       runner_(std::make_unique<backup::BackupRunner>(core_, clock_, log_)),
@@ -117,6 +120,7 @@ Backups::Backups(const ServerCore& core, const api::BackupSchedule& configured)
       grace_(core_.metrics.gauge(
           "conclave.restore.withheld_lock_kinds",
           "Kinds of locks that are withheld for a grace period after a restore.")) {
+  clock_.resume(read_file(core_.data_dir + clock_file).value_or(""), boot_id_);
   log_.set_time_of([this](const ApplyTime& time) {
     return clock_.time_of_entry(time.wall_time, time.cluster_time_ms);
   });
@@ -132,6 +136,9 @@ Backups::Backups(const ServerCore& core, const api::BackupSchedule& configured)
                   .run = [this] { return tick(); }});
   core_.jobs.add({.name = "backup_destination", .period = assignment_period, .run = [this](JobRun) {
                     return check_destination();
+                  }});
+  core_.jobs.add({.name = "backup_clock", .period = assignment_period, .run = [this](JobRun) {
+                    return record_clock();
                   }});
   core_.jobs.add({.name = "backup_configuration",
                   .scope = JobScope::term,
@@ -179,6 +186,18 @@ Nanos Backups::tick() {
   }
   runner_->work(state, *timing);
   return work_period;
+}
+
+Task<JobResult> Backups::record_clock() {
+  const std::string record = log_.is_on() ? clock_.new_record(boot_id_) : "";
+  if (!record.empty()) unsaved_clock_ = record;
+  if (unsaved_clock_.empty()) co_return JobResult();
+  const std::string path = core_.data_dir + clock_file;
+  const auto save = [path, text = unsaved_clock_] { return write_file_atomically(path, text); };
+  // Other jobs report a disk that is full or hangs.
+  const auto saved = co_await run_detached<void>(&core_.main, {path, clock_write_max}, save);
+  if (saved) unsaved_clock_.clear();
+  co_return JobResult();
 }
 
 Task<JobResult> Backups::apply_configuration() {

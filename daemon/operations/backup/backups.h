@@ -53,6 +53,7 @@ class Backups final : public Subsystem {
   bool is_assigned() const;
   Nanos tick();
   Task<JobResult> apply_configuration();
+  Task<JobResult> record_clock();
   Task<JobResult> check_destination();
   Task<backup::DestinationRisk> risk_on_main(std::string destination);
   Task<Result<std::string>> try_on_main(api::BackupSchedule schedule);
@@ -68,6 +69,7 @@ class Backups final : public Subsystem {
   const ServerCore& core_;
   const std::unique_ptr<Reader> reader_;
   const api::BackupSchedule& configured_;
+  const std::string boot_id_;  ///< "" = unknown.
   backup::BackupClock clock_;
   backup::ChangeLog log_;
   const std::unique_ptr<backup::BackupRunner> runner_;
@@ -77,6 +79,7 @@ class Backups final : public Subsystem {
   bool is_ready_ = true;
   std::string checked_;  ///< The destination and snapshot that `unsafe_` describes.
   std::string risk_;
+  std::string unsaved_clock_;
   Nanos leader_clock_heard_at_ = Nanos::min();
 
   Gauge& age_;

@@ -14,7 +14,7 @@ from testbed.datacenter import WAIT_S
 STATUS = "/v1/operator/backup"
 WALL_OFFSET_S = time.time() - time.monotonic()
 TOLERANCE_S = 0.05
-CLOCK_STEP_S = 60  # Backups follow a corrected clock after this time.
+CLOCK_TOLERANCE_S = 2  # Servers whose clocks differ by a second agree.
 
 
 def moment_text(moment):
@@ -34,28 +34,21 @@ class Recoverability(Checker):
     needs = frozenset({"backups"})
 
     def start(self):
-        self.claims, self.is_misdated = [], False
+        self.claims = []
         if "backups" in self.site.traits and not self.run.step.replaces:
             self.run.step.spawn(self.collect_claims)
 
-    def note_leader(self) -> None:
-        """Wrong times have a subject of their own if a leader has started with a wrong clock."""
-        suspects = [one for one in self.run.cluster.servers if one.started_with_wrong_clock]
-        if suspects and any(event.family == "clocks" for event in self.run.step.events):
-            self.is_misdated |= self.run.cluster.find_leader() in suspects
-
     def claim_after(self, earliest):
         """Returns the last restorable moment, as a monotonic time and as text, if it is after
-        `earliest`. A claim about the future is taken as one about the present."""
+        `earliest`. A claim about the next instant is taken as one about the present."""
         reply = self.run.cluster.console().ask("GET", STATUS, timeout=2)
         text = reply.status == 200 and reply.json()["RestorableUntil"]
-        self.note_leader()
         if not text:
             return None
         claim = datetime.datetime.fromisoformat(text).timestamp() - WALL_OFFSET_S
         if claim > time.monotonic() + TOLERANCE_S:
-            if self.is_misdated:
-                self.report("start-with-wrong-clock", f"the future {text} is called restorable")
+            if claim > time.monotonic() + CLOCK_TOLERANCE_S:
+                self.report("future", f"the future {text} is called restorable")
                 return None
             claim = time.monotonic()
             text = moment_text(claim)
@@ -69,14 +62,10 @@ class Recoverability(Checker):
 
     def await_shipment(self):
         now, cluster = time.monotonic(), self.run.cluster
-        self.note_leader()
-        claim = cluster.wait(lambda: self.claim_after(now),
-                             lambda: "no new moment can be restored: "
-                                     + cluster.console().run("backup", "status")[1], self.guarantee,
-                             WAIT_S + CLOCK_STEP_S * self.is_misdated)
-        if self.is_misdated and (seconds := time.monotonic() - now) > WAIT_S * self.site.patience:
-            self.report("start-with-wrong-clock", f"no new restorable moment for {seconds:.0f} s")
-        return claim
+        return cluster.wait(lambda: self.claim_after(now),
+                            lambda: "no new moment can be restored: "
+                                    + cluster.console().run("backup", "status")[1], self.guarantee,
+                            WAIT_S)
 
     def check(self):
         if "backups" not in self.site.traits:

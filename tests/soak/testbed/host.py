@@ -43,12 +43,10 @@ class Host(Endpoint):
         self.process = self.disk = None
         self.should_run = False  # False if the soak has ended the process or expects its end.
         self.impairments = []  # One entry for each event that currently harms this host.
-        self.changed_at = self.started_at = 0.0
+        self.changed_at = 0.0
         self.away_since = None  # The start of the current faults.
         self.absences = []  # The start and end of earlier faults.
         self.may_lack_vote = False  # True from a long absence until it is seen to vote again.
-        self.clock_shift = 0
-        self.started_with_wrong_clock = False
         self.incarnation = 0
         self.left_in = -1  # The last incarnation that was removed from the cluster.
         self.user = 0
@@ -100,7 +98,6 @@ class Host(Endpoint):
                               f"FAULTY_HARDWARE_FILE={self.home / 'hardware'}",
                               self.program, "agent", "-config-file", config, *flags)
         self.incarnation += 1
-        self.started_at, self.started_with_wrong_clock = time.monotonic(), self.clock_shift != 0
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log,
                                             stderr=log, cwd=self.home)
@@ -206,9 +203,6 @@ class Host(Endpoint):
             os.pwrite(file.fileno(), struct.pack("q", value), offset)
 
     def shift_clock(self, seconds):
-        self.clock_shift = seconds
-        if seconds and time.monotonic() - self.started_at < self.cluster.patience:
-            self.started_with_wrong_clock = True  # It may not have read its clock yet.
         self.set_hardware(0, seconds)
 
     def delay_syncs(self, seconds):

@@ -48,6 +48,46 @@ TEST(BackupClock, a_step_that_lasts_is_a_correction) {
   EXPECT_EQ(clock.wall_now(), host.wall_now());
 }
 
+TEST(BackupClock, a_restart_does_not_make_a_brief_step_count) {
+  for (const Nanos step : {Nanos(1h), Nanos(-1h)}) {
+    SteppingClock host;
+    const std::string record = BackupClock(host).new_record("boot");
+    const Nanos stopped = host.right();
+    host.elapsed += 20s;
+    host.step = step;
+    BackupClock clock(host);
+    clock.resume(record, "boot");
+    clock.follow_host();
+    EXPECT_EQ(clock.wall_now(), host.right());
+    EXPECT_EQ(clock.time_of_entry(stopped, 1000), stopped);
+    EXPECT_EQ(clock.time_of_entry(host.wall_now(), 1001), host.right());
+    EXPECT_EQ(clock.new_record("boot"), "");
+  }
+}
+
+TEST(BackupClock, the_synchronisation_after_a_reboot_counts_at_once) {
+  SteppingClock host;
+  const std::string record = BackupClock(host).new_record("boot");
+  host.step = -1h;
+  BackupClock clock(host);
+  clock.resume(record, "next boot");
+  EXPECT_EQ(clock.new_record("next boot"), "");
+  host.step = {};
+  clock.follow_host();
+  EXPECT_EQ(clock.wall_now(), host.right());
+  host.elapsed += clock_step_patience;
+  EXPECT_NE(clock.new_record("next boot"), "");
+}
+
+TEST(BackupClock, a_damaged_record_is_ignored) {
+  const SteppingClock host;
+  for (const char* record : {"", "boot", "12", "x boot", " boot"}) {
+    BackupClock clock(host);
+    clock.resume(record, "boot");
+    EXPECT_EQ(clock.wall_now(), host.right()) << record;
+  }
+}
+
 TEST(BackupClock, a_follower_has_the_time_of_the_leader) {
   SteppingClock host;
   host.step = 1h;
