@@ -10,14 +10,20 @@
 #include <cstdint>
 #include <deque>
 
+#include "base/core/duration.h"
+
 namespace conclave::daemon {
 
 class LagMeter {
  public:
-  /// A server is behind from this lag on: 2.5 s times raft_multiplier.
+  /// The usual limit: 2.5 s times raft_multiplier.
   static constexpr std::uint64_t behind_ticks = 50;
-  /// It stays behind until its lag is below this, so that clients do not move back and forth.
-  static constexpr std::uint64_t recovered_ticks = 15;
+  /// Lowers that limit so that a server sends its clients away before their reads time out.
+  static std::uint64_t limit_for(Nanos tick, Nanos read_timeout);
+
+  /// A server is behind from this lag on. It stays behind until its lag is below 30 % of that, so
+  /// that clients do not move back and forth.
+  explicit LagMeter(std::uint64_t limit_ticks = behind_ticks) : limit_ticks_(limit_ticks) {}
 
   /// `committed` and `reached` are log indexes. `tick` never decreases.
   void observe(std::uint64_t tick, std::uint64_t committed, std::uint64_t reached);
@@ -29,8 +35,9 @@ class LagMeter {
     std::uint64_t index = 0;
   };
 
-  /// Commits that were not reached yet, oldest first. At most one is older than behind_ticks.
+  /// Commits that were not reached yet, oldest first. At most one is older than the limit.
   std::deque<Commit> waiting_;
+  std::uint64_t limit_ticks_;
   bool is_behind_ = false;
 };
 

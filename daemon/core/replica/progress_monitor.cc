@@ -26,7 +26,11 @@ ProgressMonitor::ProgressMonitor(ReplicaContext& context, ReadGate& reads, Metri
 
 void ProgressMonitor::observe(bool is_restoring) {
   const raft::Node& node = context_.host->node();
-  if (!commit_at_start_) commit_at_start_ = node.commit_index();
+  if (!commit_at_start_) {
+    commit_at_start_ = node.commit_index();
+    own_ = LagMeter(LagMeter::limit_for(std::chrono::milliseconds(node.options().tick_ms),
+                                        context_.options.rpc_hold_timeout));
+  }
   if (!reads_.progress().has_state && has_caught_up(node)) reads_.set_has_state(true);
   measure_self(node, is_restoring);
   measure_followers(node);
@@ -51,7 +55,8 @@ bool ProgressMonitor::has_caught_up(const raft::Node& node) const {
 
 void ProgressMonitor::measure_self(const raft::Node& node, bool is_restoring) {
   const raft::Index applied = node.applied_index();
-  const raft::Index committed = std::max(node.commit_index(), leader_index_);
+  const raft::Index committed =
+      std::max({node.commit_index(), leader_index_, reads_.awaited_index()});
   // Waiting for a restore, here or on the leader, is no lag as long as the log keeps up.
   const bool may_apply = !is_restoring && node.commit_index() > applied;
   const raft::Index reached = may_apply ? applied : std::max(applied, node.durable_index());

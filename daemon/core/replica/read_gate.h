@@ -55,6 +55,10 @@ class ReadGate {
   void ask_again();
   /// Call after entries were applied. Releases the reads that waited for them.
   void applied();
+  /// The highest read index that is not applied yet, or 0.
+  raft::Index awaited_index() const {
+    return to_apply_.empty() ? raft::Index{} : to_apply_.rbegin()->first;
+  }
   void expire(Nanos now);
   void stop();
 

@@ -51,6 +51,19 @@ TEST(LagMeter, a_server_is_behind_when_one_commit_has_waited_for_the_limit) {
   EXPECT_FALSE(meter.is_behind());
 }
 
+TEST(LagMeter, a_server_is_behind_before_a_read_times_out_with_any_multiplier) {
+  constexpr Nanos timeout = std::chrono::seconds(7);
+  for (int multiplier = 1; multiplier <= 10; ++multiplier) {
+    const Nanos tick = multiplier * std::chrono::milliseconds(50);
+    LagMeter meter(LagMeter::limit_for(tick, timeout));
+    const auto ticks = static_cast<std::uint64_t>((timeout - std::chrono::seconds(1)) / tick);
+    for (std::uint64_t now = 0; now < ticks; ++now) meter.observe(now, 8, 7);
+    EXPECT_TRUE(meter.is_behind()) << multiplier;
+    meter.observe(ticks, 8, 8);
+    EXPECT_FALSE(meter.is_behind()) << multiplier;
+  }
+}
+
 TEST(LagMeter, a_busy_server_that_never_reaches_the_last_commit_is_not_behind) {
   LagMeter meter;
   for (std::uint64_t tick = 10; tick < 1000; ++tick) {
