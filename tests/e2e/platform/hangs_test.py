@@ -16,6 +16,13 @@ CASES_AT_ONCE = 3
 TOO_LONG = "Shutdown took too long"
 
 
+def build_library(folder):
+    library = folder / "calls.so"
+    subprocess.run(["clang++-19", "-std=c++20", "-shared", "-fPIC", "-fno-threadsafe-statics",
+                    "-o", library, pathlib.Path(__file__).with_name("hung_calls.cc")], check=True)
+    return library
+
+
 class Server(ServerProcess):
     """A server with hung_calls.cc. Its calls for `mount` hang between hang() and recover()."""
 
@@ -153,10 +160,7 @@ class Hangs(PlatformTest):
         self.assert_carries_on(server)
 
     def test_writes_go_on_and_sigterm_ends_the_process(self):
-        library = self.scratch / "calls.so"
-        subprocess.run(["clang++-19", "-std=c++20", "-shared", "-fPIC", "-fno-threadsafe-statics",
-                        "-o", library, pathlib.Path(__file__).with_name("hung_calls.cc")],
-                       check=True)
+        library = build_library(self.scratch)
         for name in ("null", "urandom"):
             self.mount("--bind", f"/dev/{name}", self.file(f"dev/{name}", ""))
         self.unread_socket(self.scratch / "dev/log")

@@ -39,17 +39,17 @@ void hang(const char* name) {
   while (is_hung()) ::usleep(step_us);
 }
 
-void wait_for_path(const char* path) {
-  if (std::string_view(path).find("/hung") != std::string_view::npos && is_hung()) hang(path);
+void wait_for_path(const char* path, const char* sign = "/hung") {
+  if (std::string_view(path).find(sign) != std::string_view::npos && is_hung()) hang(path);
 }
 
-void wait_for_file(int file) {
+void wait_for_file(int file, const char* sign = "/hung") {
   if (!is_hung()) return;
   std::array<char, PATH_MAX> link{};
   std::array<char, PATH_MAX> path{};
   if (std::snprintf(link.data(), link.size(), "/proc/self/fd/%d", file) > 0 &&
       ::readlink(link.data(), path.data(), path.size() - 1) > 0) {
-    wait_for_path(path.data());
+    wait_for_path(path.data(), sign);
   }
 }
 
@@ -79,6 +79,12 @@ int statvfs(const char* path, struct statvfs* facts) noexcept {
 ssize_t write(int file, const void* data, size_t size) {
   wait_for_file(file);
   return real<write>("write")(file, data, size);
+}
+
+/// LMDB ends each commit with this call, which hangs for the file that HUNG_FILE names.
+ssize_t pwrite(int file, const void* data, size_t size, off_t offset) {
+  if (const char* const name = std::getenv("HUNG_FILE")) wait_for_file(file, name);
+  return real<pwrite>("pwrite")(file, data, size, offset);
 }
 
 int fdatasync(int file) {
