@@ -10,7 +10,11 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <list>
 #include <map>
+#include <optional>
+#include <set>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -25,7 +29,7 @@ class FairQueue {
   std::size_t size() const { return size_; }
   std::size_t size_of(const Key& key) const {
     const auto found = clients_.find(key);
-    return found == clients_.end() ? 0 : found->second.items.size();
+    return found == clients_.end() ? 0 : found->second.size;
   }
   /// Whether front() and pop() may be called.
   bool has_next() const { return !ready_.empty(); }
@@ -34,59 +38,68 @@ class FairQueue {
     forget_idle_clients();
     const auto entry = clients_.try_emplace(key).first;
     Client& client = entry->second;
-    std::uint64_t& round = client.last_rounds[connection];
-    // Not the current round, which would never end while connections keep coming back.
-    round = std::max(round, client.round) + 1;
-    client.items.emplace_hint(client.items.end(), round, Queued{connection, std::move(item)});
+    const auto [rest, is_first] = client.behind.try_emplace(connection);
+    (is_first ? client.turns : rest->second).emplace_back(connection, std::move(item));
     ++size_;
-    if (client.items.size() == 1) enlist(entry);
+    if (++client.size == 1) update_rank(entry);
   }
 
   const Key& front_key() const { return next()->first; }
-  const Item& front() const { return next()->second.items.begin()->second.item; }
+  const Item& front() const { return next()->second.turns.front().item; }
   Item pop() {
     const auto entry = next();
     Client& client = entry->second;
     now_ = client.charged;
-    client.round = client.items.begin()->first;
-    delist(client);
-    Item item = remove(client, client.items.begin());
-    enlist(entry);
+    Item item = std::move(client.turns.front().item);
+    end_turn(client, client.turns.begin(), client.turns.end());
+    --client.size;
+    --size_;
+    update_rank(entry);
     return item;
   }
 
   void charge(const Key& key, std::uint64_t cost) {
     const auto entry = clients_.try_emplace(key).first;
-    delist(entry->second);
     entry->second.charged = std::max(entry->second.charged, now_) + cost;
-    enlist(entry);
+    update_rank(entry);
   }
 
   /// A suspended client keeps its items, but pop() passes over them.
   void set_suspended(const Key& key, bool is_suspended) {
     const auto entry = clients_.try_emplace(key).first;
-    delist(entry->second);
     entry->second.is_suspended = is_suspended;
-    enlist(entry);
+    update_rank(entry);
   }
 
   template <class Visit>
   void for_each(const Visit& visit) {
-    for (auto& entry : clients_) {
-      for (auto& queued : entry.second.items) visit(queued.second.item);
+    for (auto& [key, client] : clients_) {
+      for (Queued& first : client.turns) {
+        visit(first.item);
+        for (Queued& later : client.behind.at(first.connection)) visit(later.item);
+      }
     }
   }
   /// Takes out the items for which `matches` is true.
   template <class Matches>
   std::vector<Item> remove_if(const Matches& matches) {
     std::vector<Item> removed;
-    for (auto& entry : clients_) {
-      Client& client = entry.second;
-      for (auto at = client.items.begin(); at != client.items.end();) {
-        const auto one = at++;
-        if (matches(one->second.item)) removed.push_back(remove(client, one));
+    for (auto entry = clients_.begin(); entry != clients_.end(); ++entry) {
+      Client& client = entry->second;
+      const auto take = [&](Queued& one) {
+        if (!matches(one.item)) return false;
+        removed.push_back(std::move(one.item));
+        --client.size;
+        --size_;
+        return true;
+      };
+      for (auto turn = client.turns.begin(); turn != client.turns.end();) {
+        const auto first = turn++;
+        const bool is_taken = take(*first);
+        client.behind.at(first->connection).remove_if(take);
+        if (is_taken) end_turn(client, first, turn);
       }
-      if (client.items.empty()) delist(client);
+      if (client.size == 0) update_rank(entry);
     }
     return removed;
   }
@@ -96,45 +109,47 @@ class FairQueue {
     std::uint64_t connection;
     Item item;
   };
-  /// By round. A connection has one item in a round.
-  using Items = std::multimap<std::uint64_t, Queued>;
+  using Items = std::list<Queued>;
   /// The charge, then the order of arrival.
   using Rank = std::pair<std::uint64_t, std::uint64_t>;
   struct Client {
-    Items items;
-    std::map<std::uint64_t, std::uint64_t> last_rounds;  ///< Of the connections that have items.
-    std::uint64_t round = 0;
+    Items turns;                                      ///< The first item of each connection.
+    std::unordered_map<std::uint64_t, Items> behind;  ///< The other items of those connections.
+    std::size_t size = 0;
     std::uint64_t charged = 0;
-    std::uint64_t arrival = 0;  ///< 0 = not in ready_.
+    std::optional<Rank> rank;  ///< While it is in ready_.
     bool is_suspended = false;
   };
   using Entry = typename std::map<Key, Client>::iterator;
+  struct ByRank {
+    bool operator()(Entry a, Entry b) const { return *a->second.rank < *b->second.rank; }
+  };
   static constexpr std::size_t clients_kept_min = 64;
 
   Entry next() const {
     CONCLAVE_ASSERT(has_next());
-    return ready_.begin()->second;
+    return *ready_.begin();
   }
-  /// A client earns no credit while it is idle.
-  void enlist(Entry entry) {
+  /// Moves the client to its place in ready_, or out of it. It earns no credit while it is idle.
+  void update_rank(Entry entry) {
     Client& client = entry->second;
-    if (client.items.empty() || client.is_suspended) return;
+    const bool is_ready = client.size != 0 && !client.is_suspended;
+    const bool stays_alone = is_ready && client.rank && ready_.size() == 1;
+    if (client.rank && !stays_alone) ready_.erase(entry);
+    if (!is_ready) return client.rank.reset();
     client.charged = std::max(client.charged, now_);
-    client.arrival = ++arrivals_;
-    ready_.emplace(Rank(client.charged, client.arrival), entry);
+    client.rank = Rank(client.charged, ++arrivals_);
+    if (!stays_alone) ready_.insert(entry);
   }
-  void delist(Client& client) {
-    if (client.arrival != 0) ready_.erase(Rank(client.charged, std::exchange(client.arrival, 0)));
-  }
-  Item remove(Client& client, typename Items::iterator at) {
-    const auto last = client.last_rounds.find(at->second.connection);
-    Item item = std::move(at->second.item);
-    // An earlier item of that connection may remain, and a later one must stay behind it.
-    if (at == client.items.begin() && last->second == at->first) client.last_rounds.erase(last);
-    client.items.erase(at);
-    if (client.items.empty()) client.last_rounds.clear();
-    --size_;
-    return item;
+  /// Erases a connection's first item. Its next one gets a turn before `next_turn`.
+  static void end_turn(Client& client, Items::iterator first, Items::iterator next_turn) {
+    const auto rest = client.behind.find(first->connection);
+    client.turns.erase(first);
+    if (rest->second.empty()) {
+      client.behind.erase(rest);
+    } else {
+      client.turns.splice(next_turn, rest->second, rest->second.begin());
+    }
   }
   /// A debt counts only against clients that wait, so it is forgiven when none does.
   void forget_idle_clients() {
@@ -142,13 +157,13 @@ class FairQueue {
     std::erase_if(clients_, [this](const auto& entry) {
       const Client& client = entry.second;
       const bool owes = has_next() && client.charged > now_;
-      return client.items.empty() && !client.is_suspended && !owes;
+      return client.size == 0 && !client.is_suspended && !owes;
     });
     sweep_at_ = std::max(clients_kept_min, 2 * clients_.size());
   }
 
   std::map<Key, Client> clients_;
-  std::map<Rank, Entry> ready_;
+  std::set<Entry, ByRank> ready_;
   std::size_t size_ = 0;
   std::size_t sweep_at_ = clients_kept_min;
   std::uint64_t now_ = 0;  ///< Virtual time: the charge of the client that was served last.
