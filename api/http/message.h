@@ -25,6 +25,7 @@ class ClientConnection;  ///< base/run/sharing/client_connection.h
 namespace conclave::api {
 
 struct AuditEntry;  ///< api/audit/entry.h
+struct Route;       ///< api/rest/router.h
 
 enum class Method : std::uint8_t { get, put, post, del, head, options, other };
 
@@ -74,6 +75,8 @@ struct Request {
   /// For use on the connection's loop; nullptr for a forwarded request.
   std::shared_ptr<ClientConnection> connection = nullptr;
   Flow flow = {};  ///< The router sets it when it admits the request.
+  /// The router needs it before and after the body, and keeps it here in between.
+  mutable const Route* route = nullptr;
 
   /// Value of the first parameter of that name; nullopt when absent, "" when it has no value.
   std::optional<std::string_view> parameter(std::string_view name) const;

@@ -204,13 +204,21 @@ void Router::add(Route route) {
   routes_.push_back(std::move(route));
 }
 
+Router::Match::Match(const Route& found, std::string_view path)
+    : route(&found), rest(path.substr(found.prefix.size())) {
+  rest.remove_suffix(found.suffix.size());
+}
+
 Router::Match Router::find(std::string_view path, Method method) const {
   const auto found = index_.find(method, path);
-  if (!found) return {};
-  const Route& route = routes_[*found];
-  std::string_view rest = path.substr(route.prefix.size());
-  rest.remove_suffix(route.suffix.size());
-  return {&route, rest};
+  return found ? Match(routes_[*found], path) : Match();
+}
+
+Router::Match Router::find(const Request& request) const {
+  if (request.route != nullptr) return {*request.route, request.path};
+  const Match match = find(request.path, request.method);
+  request.route = match.route;
+  return match;
 }
 
 Task<Response> Router::handle(Request&& request) {
@@ -243,7 +251,8 @@ Task<Response> Router::dispatch(Request&& request, const RouteRow& row, bool may
   Form form;
   form.pretty = options_.pretty_always || request.has_parameter("pretty");
   form.gzip = accepts_gzip(request.header("accept-encoding"));
-  const Match match = find(request.path, request.method);
+  const Match match = find(request);
+  request.route = nullptr;  // The handler may pass the request to another router.
   if (auto early = answer_early(request, match, row)) return answer(std::move(*early), form);
   if (auto read = read_switches(request, row); !read)
     return answer(error_response(read.error()), form);
@@ -416,13 +425,13 @@ bool Router::may_write(const Request& request) const {
 }
 
 std::uint64_t Router::body_limit(const Request& head) const {
-  const Match match = find(head.path, head.method);
+  const Match match = find(head);
   return match.route != nullptr ? match.route->body_bytes_max : default_body_bytes_max;
 }
 
 /// None for what is answered without a handler: it is not worth a file.
 std::shared_ptr<BodySink> Router::body_sink(const Request& head) const {
-  const Match match = find(head.path, head.method);
+  const Match match = find(head);
   if (match.route == nullptr || !match.route->make_sink ||
       answer_early(head, match, route_of(head))) {
     return nullptr;
@@ -431,7 +440,7 @@ std::shared_ptr<BodySink> Router::body_sink(const Request& head) const {
 }
 
 Response Router::body_too_large(const Request& head, std::uint64_t declared_bytes) const {
-  const Match match = find(head.path, head.method);
+  const Match match = find(head);
   std::string text = fmt::format("Request body({} bytes) too large, max size: {} bytes.",
                                  declared_bytes, body_limit(head));
   if (match.route != nullptr && !match.route->body_limit_setting.empty()) {

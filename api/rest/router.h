@@ -108,10 +108,14 @@ class Router final : public HttpServer::Handler {
 
  private:
   struct Match {
+    Match() = default;
+    Match(const Route& found, std::string_view path);
+
     const Route* route = nullptr;
     std::string_view rest;
   };
   Match find(std::string_view path, Method method) const;
+  Match find(const Request& request) const;
   /// handle() after admission.
   Task<Response> dispatch(Request&& request, const RouteRow& row, bool may_wait = true);
   /// A client may open many connections at once, so one beyond its limit waits for a slot.

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Applies committed entries to the state, one transaction per committed batch. Then it notifies
+/// Applies committed entries to the state, as many as possible in one batch. Then it notifies
 /// listeners and responds to callers, so that a caller's next read sees its write. A backlog is
 /// applied in slices of a few milliseconds, between which the loop serves heartbeats, renewals and
 /// reads.
@@ -100,7 +100,7 @@ class Applier {
   /// Timestamp of the batch being applied; stored once, at the end of the batch.
   std::optional<ApplyTime> batch_time_;
   std::function<void()> on_verification_;
-  bool is_at_verification_ = false;  ///< The entry being applied ends the transaction.
+  bool is_at_verification_ = false;  ///< The entry being applied ends the batch.
   Restorer* restorer_ = nullptr;
   ApplyObserver* observer_ = nullptr;
   raft::Index restoring_;  ///< The entry being restored; 0 = none.

@@ -15,7 +15,7 @@ namespace conclave::daemon {
 template <class T>
 struct Caller {
   Executor executor;
-  std::move_only_function<void(Result<T>)> resume;
+  std::move_only_function<void(Result<T>&&)> resume;
 };
 
 /// Answers collected during one loop iteration and delivered with one wake-up per loop, however
@@ -23,9 +23,9 @@ struct Caller {
 class Answers {
  public:
   template <class T>
-  void add(Caller<T> caller, Result<T> answer) {
+  void add(Caller<T>&& caller, Result<T>&& answer) {
     auto& batch = batch_for(caller.executor);
-    batch.push_back([resume = std::move(caller.resume), answer = std::move(answer)]() mutable {
+    batch.emplace_back([resume = std::move(caller.resume), answer = std::move(answer)]() mutable {
       resume(std::move(answer));
     });
   }

@@ -20,7 +20,7 @@ constexpr Nanos expiry_pause = std::chrono::milliseconds(100);
 
 /// Completes a proposal. If a large removal is unfinished, proposes its next part, even if the
 /// client has disconnected. The response is sent after the last part.
-void Proposer::finish(Proposal&& proposal, Outcome outcome) {
+void Proposer::finish(Proposal&& proposal, Outcome&& outcome) {
   if (outcome.awaited_job != 0 && proposal.place) agent_order_.allow_again(*proposal.place);
   // A follower holds its own commands, so that the others in the same call are not delayed.
   if (outcome.awaited_job != 0 &&

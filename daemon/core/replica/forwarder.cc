@@ -123,11 +123,11 @@ void Forwarder::on_reply(std::uint64_t call, Result<std::string> reply) {
     proposals_.put_back(std::move(batch));
     return proposer_.flush_at_end_of_iteration();
   }
-  const auto answers = read_answers(reply, batch.size());
+  auto answers = read_answers(reply, batch.size());
   std::vector<Proposal> again;
   for (std::size_t i = 0; i < batch.size(); ++i) {
     if (answers && answers->answers[i].outcome) {
-      proposer_.finish(std::move(batch[i]), *answers->answers[i].outcome);
+      proposer_.finish(std::move(batch[i]), std::move(*answers->answers[i].outcome));
       continue;
     }
     const Error error = answers ? error_in(answers->answers[i]) : answers.error();

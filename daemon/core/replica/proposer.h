@@ -61,7 +61,7 @@ class Proposer {
   std::optional<ProposedEntry> applied(raft::Index index, raft::Term term) {
     return proposals_.applied(index, term);
   }
-  void finish(Proposal&& proposal, Outcome outcome);
+  void finish(Proposal&& proposal, Outcome&& outcome);
   /// Goes on with the proposals that waited for room in the log, or were requeued because other
   /// entries overwrote theirs. `queued`: the queue length before the entries were applied.
   void after_apply(std::size_t queued);

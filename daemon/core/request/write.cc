@@ -57,10 +57,11 @@ Task<Result<Outcome>> propose(AccessContext* context, Command&& command, WriteOr
   return Guard::open(context->replica).propose_for_client(std::move(command), std::move(origin));
 }
 
-Result<Outcome> refusal_or(Result<Outcome>&& outcome) {
-  if (!outcome.has_value() || outcome->error.empty()) return std::move(outcome);
+/// Turns the state machine's refusal into an error.
+void report_refusal(Result<Outcome>& outcome) {
+  if (!outcome.has_value() || outcome->error.empty()) return;
   const ErrorCode code = outcome->is_conflict ? ErrorCode::conflict : ErrorCode::failed;
-  return fail(code, outcome->reason, std::move(outcome->error));
+  outcome = fail(code, outcome->reason, std::move(outcome->error));
 }
 
 /// Names the node that the client asked, and the client's address if it is on another host. An
@@ -113,28 +114,30 @@ void add_space_advice(const Metrics& metrics, Error& error) {
 }
 
 /// Audits the outcome, and removes the transaction results that the requester may not read.
-Result<Outcome> shown_to(AccessContext& context, const Requester& requester,
-                         Result<Outcome> outcome) {
+void show_to(AccessContext& context, const Requester& requester, Result<Outcome>& outcome) {
   if (!outcome && outcome.error().reason == Reason::no_space)
     add_space_advice(context.metrics, outcome.error());
   note_outcome(requester, outcome);
-  outcome = refusal_or(std::move(outcome));
-  if (!outcome.has_value() || !context.settings->acl.enabled) return outcome;
-  if (outcome->results.empty() && outcome->catalog_results.empty()) return outcome;
+  report_refusal(outcome);
+  if (!outcome.has_value() || !context.settings->acl.enabled) return;
+  if (outcome->results.empty() && outcome->catalog_results.empty()) return;
   if (const auto cached = grant_now(context, requester)) {
     hide_results(*cached->grant, *outcome);
   } else {
     outcome->results.clear();
     outcome->catalog_results.clear();
   }
-  return outcome;
 }
 
 }  // namespace
 
 Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester, Command command,
                              CommitOptions options) {
-  if (requester == as_server) co_return refusal_or(co_await propose(context, std::move(command)));
+  if (requester == as_server) {
+    auto own = co_await propose(context, std::move(command));
+    report_refusal(own);
+    co_return own;
+  }
   if (!options.is_any_size) CONCLAVE_CO_TRY(check_sizes(*context->settings, command.body));
   note_changes(*requester, command.body);
   if (context->settings->acl.enabled && !options.is_authorized) {
@@ -154,7 +157,8 @@ Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester,
   auto outcome = co_await propose(context, std::move(command),
                                   {requester->cancellation, requester->flow, options.place});
   if (quotas != nullptr) quotas->settle(charge, outcome);
-  co_return shown_to(*context, *requester, std::move(outcome));
+  show_to(*context, *requester, outcome);
+  co_return outcome;
 }
 
 std::string server_request_id() { return request_id_separator + random_uuid(); }

@@ -42,7 +42,14 @@ constexpr std::uint64_t passed_archive_bytes_max = 48 << 20;
 /// The router owns it, and outlives its requests.
 struct Binding {
   api::RouteKey route;
-  std::function<Handler> handler;
+  BoundHandler handler;
+};
+
+/// A request on its way to its handler. Moving these costs more than one allocation.
+struct PendingRequest {
+  Requester requester;
+  api::Request request;
+  std::string rest;
 };
 
 struct EndpointPermission {
@@ -105,15 +112,6 @@ Result<void> check(const RouteRow& row, ServerContext& context, const Requester&
   return {};
 }
 
-Task<api::Response> check_and_handle(const Binding* endpoint, ServerContext* context,
-                                     Requester&& requester, api::Request&& request,
-                                     std::string&& rest) {
-  if (const auto allowed = check(*endpoint->route, *context, requester, request, rest); !allowed) {
-    return answered(api::error_response(allowed.error()));
-  }
-  return endpoint->handler(context, std::move(requester), std::move(request), std::move(rest));
-}
-
 /// Other reads catch up with the leader by themselves before they look at the token, and a stale
 /// read asks for this server's own view.
 bool needs_current_token(const RouteRow& row, const api::Request& request) {
@@ -136,7 +134,8 @@ bool is_meant_to_wait(const RouteRow& row, const api::Request& request) {
 
 /// The log shows the endpoint's pattern, because a path may contain a key or a secret.
 Task<api::Response> handle_and_time(const Binding* endpoint, ServerContext* context,
-                                    Requester requester, api::Request request, std::string rest) {
+                                    std::unique_ptr<PendingRequest> pending) {
+  auto& [requester, request, rest] = *pending;
   const Flow flow = requester.flow;
   const std::string method = request.method_text;
   const bool is_timed = !is_meant_to_wait(*endpoint->route, request);
@@ -145,16 +144,18 @@ Task<api::Response> handle_and_time(const Binding* endpoint, ServerContext* cont
     const auto turn = co_await await_turn(context, &requester);
     if (!turn) co_return api::error_response(turn.error());
   }
-  Result<void> current;
+  Result<void> allowed;
   if (would_deny(*endpoint->route, *context, requester)) {
-    current =
+    allowed =
         co_await catch_up(context, &requester,
                           needs_current_token(*endpoint->route, request) ? Consistency::standard
                                                                          : Consistency::stale);
   }
-  Task<api::Response> work = current ? check_and_handle(endpoint, context, std::move(requester),
-                                                        std::move(request), std::move(rest))
-                                     : answered(api::error_response(current.error()));
+  if (allowed) allowed = check(*endpoint->route, *context, requester, request, rest);
+  Task<api::Response> work = allowed ? endpoint->handler(context, std::move(requester),
+                                                         std::move(request), std::move(rest))
+                                     : answered(api::error_response(allowed.error()));
+  pending.reset();
   api::Response response = co_await std::move(work);
   if (is_timed) log_if_slow(flow, method, endpoint->route->path, context->clock.boot_now() - began);
   co_return response;
@@ -165,11 +166,11 @@ api::HandlerFunction local_handler_of(const std::shared_ptr<const Binding>& endp
   api::HandlerFunction here = [bound = endpoint, at = &context](api::Request&& request,
                                                                 std::string&& rest) {
     const RouteRow& row = *bound->route;
-    Requester requester = requester_of(request, *at->settings);
-    if (row.permission == none) requester.token.clear();
-    if (row.scope == Scope::here) requester.datacenter.clear();
-    return handle_and_time(bound.get(), at, std::move(requester), std::move(request),
-                           std::move(rest));
+    std::unique_ptr<PendingRequest> pending(new PendingRequest{
+        requester_of(request, *at->settings), std::move(request), std::move(rest)});
+    if (row.permission == none) pending->requester.token.clear();
+    if (row.scope == Scope::here) pending->requester.datacenter.clear();
+    return handle_and_time(bound.get(), at, std::move(pending));
   };
   const RouteRow& row = *endpoint->route;
   if (row.has(api::Trait::relayed)) return relayed_while_stalled(std::move(here), context);
@@ -204,7 +205,7 @@ api::HandlerFunction handler_of(const std::shared_ptr<const Binding>& endpoint,
 }  // namespace
 
 void add_endpoint(api::Router& router, ServerContext& context, api::RouteKey route,
-                  std::function<Handler> handler) {
+                  BoundHandler handler) {
   const auto binding = std::make_shared<const Binding>(route, std::move(handler));
   api::Route added = api::route_for(*route, handler_of(binding, context));
   take_body(added, *route, context);

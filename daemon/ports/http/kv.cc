@@ -212,8 +212,9 @@ Result<Command> parse_put(const ServerContext& context, api::Request& request, s
   }
   op.value.data = op.verb == KvVerb::add ? std::string(more) : std::move(request.body);
   CONCLAVE_TRY_ASSIGN(Command command, make_command(request, std::move(op)));
-  CONCLAVE_TRY_ASSIGN(command, with_fence(std::move(command)));
-  return with_time(request, std::move(command));
+  CONCLAVE_TRY(add_fence_check(command));
+  CONCLAVE_TRY(add_ttl(request, command));
+  return command;
 }
 
 api::Response answer_write(const Result<Outcome>& outcome) {
@@ -249,7 +250,8 @@ Result<Command> parse_remove(const api::Request& request, std::string key) {
   op.key = std::move(key);
   CONCLAVE_TRY_ASSIGN(op.index, uint_parameter(request, "cas"));
   CONCLAVE_TRY_ASSIGN(Command command, make_command(request, std::move(op)));
-  return with_fence(std::move(command));
+  CONCLAVE_TRY(add_fence_check(command));
+  return command;
 }
 
 }  // namespace

@@ -18,9 +18,13 @@ struct Endpoint {
   Handler* handler;
 };
 
-/// Binds a handler, which may hold its subsystem. `context` must outlive the router.
+/// A Handler that may hold its subsystem. The references save a move of each argument.
+using BoundHandler =
+    std::function<Task<api::Response>(ServerContext*, Requester&&, api::Request&&, std::string&&)>;
+
+/// `context` must outlive the router.
 void add_endpoint(api::Router& router, ServerContext& context, api::RouteKey route,
-                  std::function<Handler> handler);
+                  BoundHandler handler);
 void add_endpoints(api::Router& router, ServerContext& context,
                    std::span<const Endpoint> endpoints);
 

@@ -108,8 +108,8 @@ Task<api::Response> commit_and_answer(ServerContext* context, Requester requeste
   co_return api::json_response(outcome->done ? "true" : "false");
 }
 
-Result<Command> with_fence(Command command) {
-  if (command.lock.empty()) return command;
+Result<void> add_fence_check(Command& command) {
+  if (command.lock.empty()) return {};
   auto* op = std::get_if<KvOp>(&command.body);
   CONCLAVE_ASSERT(op != nullptr);
   if (op->verb == KvVerb::lock || op->verb == KvVerb::unlock) {
@@ -121,11 +121,11 @@ Result<Command> with_fence(Command command) {
                      .index = std::exchange(command.fence, 0)});
   txn.ops.push_back(std::move(*op));
   command.body = std::move(txn);
-  return command;
+  return {};
 }
 
-Result<Command> with_time(const api::Request& request, Command command) {
-  if (!request.has_parameter("ttl")) return command;
+Result<void> add_ttl(const api::Request& request, Command& command) {
+  if (!request.has_parameter("ttl")) return {};
   CONCLAVE_TRY_ASSIGN(const std::uint64_t ttl_ms,
                       milliseconds_of(request, "ttl", key_ttl_ms_min, key_ttl_ms_max));
   auto* op = std::get_if<KvOp>(&command.body);
@@ -145,7 +145,7 @@ Result<Command> with_time(const api::Request& request, Command command) {
     txn.ops.push_back({.verb = KvVerb::touch, .key = write.key, .index = ttl_ms});
   }
   command.body = std::move(txn);
-  return command;
+  return {};
 }
 
 api::Response fenced_refusal(const Outcome& outcome) {

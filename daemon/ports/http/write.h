@@ -37,13 +37,13 @@ Task<Result<Outcome>> commit_to_catalog(ServerContext* context, const Requester*
 /// commit(), answered as the JSON `true` or `false`.
 Task<api::Response> commit_and_answer(ServerContext* context, Requester requester, Command command);
 
-/// The write as a transaction that first looks at its lock, if it has one; otherwise as it is. That
-/// also works below fenced_commands_level. Requires: its body is a KvOp.
-Result<Command> with_fence(Command command);
+/// Turns a write that names a lock into a transaction that checks the lock first. That also works
+/// below fenced_commands_level. Requires: its body is a KvOp.
+Result<void> add_fence_check(Command& command);
 
-/// The write as a transaction that also sets the key's time, if the request names one. Requires: as
-/// with_fence() makes it.
-Result<Command> with_time(const api::Request& request, Command command);
+/// Turns a write with `?ttl=` into a transaction that also sets the TTL. Call it after
+/// add_fence_check().
+Result<void> add_ttl(const api::Request& request, Command& command);
 
 /// The answer to one of these that was not carried out. Requires: Outcome::txn_errors.
 api::Response fenced_refusal(const Outcome& outcome);
