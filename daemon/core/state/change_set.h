@@ -83,7 +83,7 @@ struct ChangeSet {
   bool is_settled = false;
 
   /// Adds the changes of a later command.
-  void append(ChangeSet later);
+  void append(ChangeSet&& later);
 };
 
 }  // namespace conclave::daemon

@@ -21,14 +21,12 @@ namespace {
 void put_entry(Step& step, KvView entry) {
   std::string version_chain;
   if (step.meta().feature_level >= version_chains_level) {
-    entry.version_chain = version_chain =
-        VersionChain(entry.version_chain).with(step.next_change());
+    version_chain = VersionChain(entry.version_chain).with(step.next_change());
+  } else {
+    version_chain = entry.version_chain;
   }
-  std::string name(entry.key);
-  const std::string row = api::encode_record(entry);
-  step.put_object(TopicKind::key, name, kv_key(name), row);
-  step.meta().kv_index = step.revision();
-  step.touch(TopicKind::key, std::move(name));
+  entry.version_chain = version_chain;
+  step.put_key(entry);
 }
 
 void move_lock(Step& step, const std::string& key, std::string_view from, std::string_view to) {

@@ -26,11 +26,12 @@ std::uint64_t earlier(std::uint64_t a, std::uint64_t b) {
 
 }  // namespace
 
-void ChangeSet::append(ChangeSet later) {
+void ChangeSet::append(ChangeSet&& later) {
   if (later.revision == 0) return;
   feature_level = later.feature_level;
   revision = later.revision;
   auto move_all = [](auto& target, auto& source) {
+    if (source.empty()) return;
     target.insert(target.end(), std::make_move_iterator(source.begin()),
                   std::make_move_iterator(source.end()));
   };
@@ -105,6 +106,18 @@ void Step::put_object(TopicKind kind, std::string_view name, std::string_view ke
   put(key, row);
 }
 
+void Step::put_key(const KvView& entry) {
+  std::string name(entry.key);
+  const std::string key = kv_key(name);
+  const std::string row = api::encode_record(entry);
+  record_change(
+      {.topic = static_cast<std::uint64_t>(TopicKind::key), .name = name, .key = key, .row = row},
+      &entry);
+  put(key, row);
+  meta_.kv_index = revision();
+  touch(TopicKind::key, std::move(name));
+}
+
 void Step::erase_object(TopicKind kind, std::string_view name, std::string_view key) {
   record_change({.topic = static_cast<std::uint64_t>(kind),
                  .op = ChangeOp::erase,
@@ -126,15 +139,16 @@ bool Step::keeps_values_of(std::string_view key) {
                               [key](const std::string& prefix) { return key.starts_with(prefix); });
 }
 
-std::string Step::encode_change(const ChangeRow& change) {
+std::string Step::encode_change(const ChangeRow& change, const KvView* entry) {
   if (!keeps_history() || !is_of_key(change)) return api::encode_record(change);
   if (!keeps_values_of(change.name)) return without_values(change);
-  return meta_.feature_level >= release_0_3_level ? without_new_value(change)
-                                                  : api::encode_record(change);
+  if (entry == nullptr || meta_.feature_level < release_0_3_level)
+    return api::encode_record(change);
+  return without_new_value(change, *entry);
 }
 
-/// Called before the object's row is changed.
-void Step::record_change(ChangeRow change) {
+/// Called before the object's row is changed. For the put of a key, `entry` is its new row.
+void Step::record_change(ChangeRow change, const KvView* entry) {
   if (keeps_history()) {
     change.old_row = rows_.get(change.key).value_or(std::string_view());
     change.by = time_.by;
@@ -148,14 +162,16 @@ void Step::record_change(ChangeRow change) {
     change.node = node = node_name_of(rows_, change.key);
   }
   const std::string key = change_key(revision(), sub_index_);
-  const std::string row = encode_change(change);
+  const std::string row = encode_change(change, entry);
   if (keeps_catalog_versions() && is_catalog_object(change.key) && !change.old_row.empty()) {
     keep_version(change.op, change.key, change.old_row);
   }
   rows_.put(key, row);
   rows_touched_ += 2;  // this one, and sooner or later the one that is trimmed for it
   if (counts_bytes()) rows_touched_ += std::max(row.size(), change.old_row.size()) / bytes_per_row;
-  if (const auto indexed = keeps_history() ? index_row(change, next_change()) : std::nullopt) {
+  const auto indexed =
+      entry != nullptr ? index_row(*entry, next_change()) : index_row(change, next_change());
+  if (indexed && keeps_history()) {
     rows_.put(key_version_key(change.op, change.key, revision()), api::encode_record(*indexed));
     rows_touched_ += 2;
   }

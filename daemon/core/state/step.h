@@ -59,6 +59,9 @@ class Step {
   /// Rows of objects: each is a row of the changes table as well.
   void put_object(TopicKind kind, std::string_view name, std::string_view key,
                   std::string_view row);
+  /// Puts a KV entry, and wakes its watchers. All but its version chain may be borrowed from the
+  /// row that it replaces.
+  void put_key(const KvView& entry);
   void erase_object(TopicKind kind, std::string_view name, std::string_view key);
 
   /// Wakes those who wait for the topic.
@@ -124,8 +127,8 @@ class Step {
   bool keeps_history() const { return meta_.feature_level >= history_level; }
   const api::HistoryConfig& history();
   bool keeps_values_of(std::string_view key);
-  std::string encode_change(const ChangeRow& change);
-  void record_change(ChangeRow change);
+  std::string encode_change(const ChangeRow& change, const KvView* entry);
+  void record_change(ChangeRow change, const KvView* entry = nullptr);
   void end_index(std::string_view key);
   void keep_version(ChangeOp end, std::string_view key, std::string_view row);
   void keep_job(Outcome& outcome);

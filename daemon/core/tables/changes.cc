@@ -36,8 +36,9 @@ std::string without_values(ChangeRow change) {
   return api::encode_record(change);
 }
 
-std::string without_new_value(ChangeRow change) {
-  const std::string new_row = row_without_value(change.row);
+std::string without_new_value(ChangeRow change, KvView entry) {
+  entry.value = {};
+  const std::string new_row = api::encode_record(entry);
   change.value_is_elsewhere = new_row.size() != change.row.size();
   change.row = new_row;
   return api::encode_record(change);
@@ -65,7 +66,11 @@ std::uint64_t change_revision(std::string_view change_key) {
 std::optional<KeyVersionRow> index_row(const ChangeRow& change, ChangePlace at) {
   if (!is_of_key(change)) return std::nullopt;
   if (change.op == ChangeOp::erase) return KeyVersionRow{at.sub_index};
-  const std::string_view version_chain = decode_row<KvView>(change.row).version_chain;
+  return index_row(decode_row<KvView>(change.row), at);
+}
+
+std::optional<KeyVersionRow> index_row(const KvView& entry, ChangePlace at) {
+  const std::string_view version_chain = entry.version_chain;
   const bool is_indexed = version_chain.empty() ? is_indexed_without_chain(at.revision)
                                                 : VersionChain(version_chain).is_full();
   return is_indexed ? std::optional(KeyVersionRow{at.sub_index, version_chain}) : std::nullopt;

@@ -21,6 +21,8 @@
 
 namespace conclave::daemon {
 
+struct KvView;  ///< kv.h
+
 /// Below history_level the oldest changes go once there are more than this, or their rows have more
 /// bytes than this together.
 inline constexpr std::uint64_t changes_count_max = 65'536;
@@ -90,8 +92,8 @@ struct HistoryFloor {
 
 /// The record of a key's change with both of its rows stripped of their values.
 std::string without_values(ChangeRow change);
-/// Encodes a put of a key with ChangeRow::value_is_elsewhere.
-std::string without_new_value(ChangeRow change);
+/// Encodes a put of a key with ChangeRow::value_is_elsewhere. `entry` is its new row.
+std::string without_new_value(ChangeRow change, KvView entry);
 /// Whether the object is a KV entry.
 bool is_of_key(const ChangeRow& change);
 /// As in ChangeRow::time_ms.
@@ -120,6 +122,8 @@ inline constexpr std::size_t key_version_bytes_max = 440;
 
 /// The row of a change in the index, if it has one.
 std::optional<KeyVersionRow> index_row(const ChangeRow& change, ChangePlace at);
+/// The same for the put of this entry.
+std::optional<KeyVersionRow> index_row(const KvView& entry, ChangePlace at);
 /// [op][row key, escaped and ended][revision BE]; `kv_key` is the row key of the KV entry.
 std::string key_version_key(ChangeOp op, std::string_view kv_key, std::uint64_t revision);
 /// What the keys of such rows begin with whose row keys begin with `kv_prefix`; if it is cut, there

@@ -27,7 +27,8 @@ Meta read_meta(const ReadRows& rows) {
 void write_meta(Rows& rows, const Meta& meta) {
   std::string row = api::encode_record(meta);
   rows.put(meta_key(), row);
-  last_meta = {std::move(row), meta};
+  last_meta.row.swap(row);
+  last_meta.meta = meta;
 }
 
 bool have_ended(const ReadRows& rows) {

@@ -15,9 +15,10 @@ namespace conclave::daemon {
 
 template <class T>
 T decode_row(std::string_view row) {
-  Result<T> value = api::decode_record<T>(row);
-  CONCLAVE_ASSERT_WHY(value.has_value(), "a row of the state cannot be decoded");
-  return std::move(*value);
+  T value = T();
+  const bool is_read = api::record::read_struct(row, value);
+  CONCLAVE_ASSERT_WHY(is_read, "a row of the state cannot be decoded");
+  return value;
 }
 
 template <class T>
