@@ -187,19 +187,20 @@ RowFrame RowReading::checked_frame(std::string_view key, std::string_view framed
 
 std::size_t RowReading::place_of_cursor(std::string_view key) {
   const char table = key.empty() ? '\0' : key.front();
-  auto cursor = std::ranges::find_if(
-      cursors_, [table](const Cursor& one) { return one.table == table && !one.is_scanning; });
-  if (cursor == cursors_.end()) {
-    cursor = cursors_.insert(cursor, {.table = table});
-    const int code = mdb_cursor_open(txn_, environment_.rows(), &cursor->handle);
-    if (code != 0) die_lmdb("open a cursor", environment_, code);
-  }
-  return static_cast<std::size_t>(cursor - cursors_.begin());
+  std::size_t place = tables_.find(table);
+  while (place != tables_.npos && cursors_[place].is_scanning)
+    place = tables_.find(table, place + 1);
+  if (place != tables_.npos) return place;
+  tables_.push_back(table);
+  const int code = mdb_cursor_open(txn_, environment_.rows(), &cursors_.emplace_back().handle);
+  if (code != 0) die_lmdb("open a cursor", environment_, code);
+  return cursors_.size() - 1;
 }
 
 void RowReading::close_cursors() {
   for (const Cursor& cursor : cursors_) mdb_cursor_close(cursor.handle);
   cursors_.clear();
+  tables_.clear();
 }
 
 LmdbWriter::LmdbWriter(const Environment& environment, MDB_txn* txn, const Position& before)

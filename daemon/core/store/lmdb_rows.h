@@ -58,7 +58,6 @@ class RowReading {
  private:
   struct Cursor {
     MDB_cursor* handle = nullptr;
-    char table = 0;
     bool is_scanning = false;  ///< Its visitor needs another one for the same table.
     /// The last search: the first row from `sought` on is `found`, whose key is "" at the end.
     std::string sought = {};
@@ -76,6 +75,7 @@ class RowReading {
   const Environment& environment_;
   MDB_txn* txn_;
   std::vector<Cursor> cursors_;
+  std::string tables_;  ///< The first byte of the keys of each cursor.
   std::deque<std::string> assembled_;
   std::string last_assembled_key_;
   std::optional<ReadAhead> read_ahead_;

@@ -34,6 +34,8 @@ struct KeyStart {
   std::uint64_t low;
 };
 
+std::size_t first_byte(std::string_view key) { return static_cast<unsigned char>(key.front()); }
+
 std::int64_t stored_bytes(std::string_view key, std::size_t row_bytes) {
   return static_cast<std::int64_t>(stored_row_overhead + key.size() + row_bytes);
 }
@@ -205,6 +207,7 @@ void Memtable::replace(Node& node, Row row) {
 }
 
 void Memtable::insert(std::atomic<Node*>& bucket, std::string_view key, Row row) {
+  has_table_[first_byte(key)].store(true, std::memory_order_relaxed);
   // The stamps come first: a scan that meets the node must not mark the links that it splits.
   const Path path = stamp_path(key);
   // Each level has a quarter of the nodes of the level below.
@@ -252,7 +255,9 @@ void Memtable::visit_writes(std::uint32_t batch, std::string_view from,
 void Memtable::scan(std::uint32_t batch, const ReadRows& below, std::string_view prefix,
                     std::string_view from, ReadRows::Visitor visit) const {
   Path path;
-  Node* const first = seek(from, path);
+  const bool may_have =
+      prefix.empty() || has_table_[first_byte(prefix)].load(std::memory_order_relaxed);
+  Node* const first = may_have ? seek(from, path) : nullptr;
   if (first == nullptr || !first->key().starts_with(prefix))
     return below.scan_prefix_from(prefix, from, visit);
   Merge(first, batch, visit).run(below, prefix, from);

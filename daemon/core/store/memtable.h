@@ -87,6 +87,8 @@ class Memtable {
 
   mutable std::array<Link, height_max> head_{};
   mutable std::vector<std::atomic<Node*>> buckets_;
+  /// By first byte: whether such a key was written. Most requests scan a table that is empty.
+  std::array<std::atomic<bool>, 256> has_table_{};
   std::atomic<const Mark*> newest_ = nullptr;
 
   std::uint32_t batch_ = 0;

@@ -41,7 +41,7 @@ struct StoreOptions {
   std::function<void(std::function<void()>)> worker;
 };
 
-/// What the state has applied: written in the same LMDB transaction as its effects.
+/// What the state has applied: it is committed together with its effects.
 struct AppliedPosition {
   std::uint64_t index = 0;
   std::uint64_t term = 0;
@@ -106,7 +106,7 @@ class Reader {
   virtual ReadSnapshot open() = 0;
 };
 
-/// The write transaction of one apply batch.
+/// The writes of the entries that are applied together.
 class WriteBatch {
  public:
   virtual ~WriteBatch() = default;
