@@ -18,7 +18,6 @@ from cost.workloads import CLIENTS, WORKLOADS, fill, put_key, watch_key
 HERE = pathlib.Path(__file__).parent
 RECORDED = HERE / "recorded.json"
 TOLERANCE, TOLERANCE_MIN = 0.03, 500
-FLUSH_TOLERANCE = 0.15  # Its counts differ by up to 6 % between runs of one binary.
 WARM_UP_TURNS, TURNS = 2, 24
 CHECKPOINT_MS = 100
 MAIN_LOOP, ALL_LOOPS = 1, 3
@@ -39,7 +38,9 @@ class CountedServers(Conclave):
         config = super().config(member)
         config["ports"] |= {"etcd": member.ports[4], "zookeeper": member.ports[5]}
         config["performance"]["raft_multiplier"] = 5
-        return config | {"storage": {"checkpoint_interval": f"{CHECKPOINT_MS}ms"}}
+        # While the clocks run, checkpoints would give LMDB's pages another layout in each run.
+        interval = f"{CHECKPOINT_MS}ms" if self.controls else "1m"
+        return config | {"storage": {"checkpoint_interval": interval}}
 
     def restart_under_callgrind(self, puppet):
         """The periodic jobs are left out, because they fall into a workload by chance."""
@@ -152,8 +153,7 @@ def run(arguments):
     for name, threads in counts.items():
         for thread, now in threads.items():
             then = recorded[name][thread]
-            tolerance = FLUSH_TOLERANCE if thread == "flush" else TOLERANCE
-            is_worse = now - then > max(tolerance * then, TOLERANCE_MIN)
+            is_worse = now - then > max(TOLERANCE * then, TOLERANCE_MIN)
             worse += is_worse
             print(f"{name:18}{thread:10}{now:13,}{then:10,}{'  WORSE' * is_worse}")
     if worse:

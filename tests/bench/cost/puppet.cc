@@ -10,6 +10,7 @@
 #include <lmdb.h>
 #include <pthread.h>
 #include <sys/epoll.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -102,6 +103,13 @@ int pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t* mutex, cl
   if (stopped_time(clock) != 0) return pthread_cond_wait(condition, mutex);
   return reinterpret_cast<decltype(&pthread_cond_clockwait)>(dlsym(RTLD_NEXT, __func__))(
       condition, mutex, clock, deadline);
+}
+
+/// A page that the kernel happens to evict would make the server prefetch.
+int getrusage(int who, rusage* usage) noexcept {
+  const auto result = static_cast<int>(syscall(SYS_getrusage, who, usage));
+  usage->ru_majflt = 0;
+  return result;
 }
 
 /// Valgrind has no room for the usual map.
