@@ -1,21 +1,27 @@
 """The table with which docs/start/performance.md begins: Conclave beside one version of each peer.
 
-One system runs at a time, on new servers: three of them, and one for DNS.
+A round measures each system in turn, on new servers: three, or one for lookups and DNS.
 """
 
 import statistics
+import time
 import typing
 
 import bench_dns
+import bench_locks
+import bench_registry
 import bench_zookeeper
 from bench_disk import allocated_bytes, restart_after_kill
 from bench_etcd import ConclaveAsEtcd
+from bench_measure import say
 from bench_servers import Conclave, Etcd
-from modes import kubernetes, method
+from modes import etcd_tools, kubernetes, method
 
 SMALL, LARGE = 256, 4096
 SIZE_NAMES = {SMALL: "256 bytes", LARGE: "4 KiB"}
-REWRITE_AIMS = {SMALL: 4, LARGE: 3}
+ROUNDS = 5
+IDLE_S = 2
+LOCK_ROWS = {"locks taken and released": 100_000, "the same, all on one lock": 1}
 LARGE_KEYS_SHARE = 0.3  # Of --keys.
 WATCHERS = 100
 # Name of Conclave's ensemble -> the API that its clients use.
@@ -31,6 +37,7 @@ UNITS = {
     "resident_bytes": (1e6, "{:,.0f} MB", False),
     "anonymous_bytes": (1e6, "{:,.0f} MB", False),
     "disk_bytes": (1e6, "{:,.0f} MB", False),
+    "cpu_share": (0.01, "{:.2f} %", False),
     "restart_s": (1, "{:.1f} s", False),
 }
 
@@ -41,7 +48,32 @@ class Row(typing.NamedTuple):
     figure: str
     ours: str
     peer: str = "etcd"
-    aim: float | None = None  # For the ratio of our figure to the peer's.
+
+
+class IdleAgent(Conclave):
+    def __init__(self, servers):
+        super().__init__("agent", 1, servers.binary.parent)
+        self.binary, self.join = servers.binary, f"127.0.0.1:{servers.members[0].ports[2]}"
+
+    def config(self, member):
+        return super().config(member) | {"server": False, "bootstrap": False,
+                                         "retry_join": [self.join]}
+
+
+def add_result(bench, server, workload, figures):
+    bench.results.append({"server": server, **figures, "workload": workload, "to": "all",
+                          "connections": 0})
+
+
+def measure_idle(bench, *ensembles):
+    leaders = [ensemble.leader() for ensemble in ensembles]
+    time.sleep(IDLE_S)
+    before = [bench_locks.cpu_seconds([leader]) for leader in leaders]
+    time.sleep(IDLE_S)
+    for leader, used in zip(leaders, before):
+        add_result(bench, leader.ensemble.name, "idle",
+                   {"cpu_share": (bench_locks.cpu_seconds([leader]) - used) / IDLE_S,
+                    "resident_bytes": bench_zookeeper.status_bytes(leader, "VmRSS")})
 
 
 def measure_keys(bench, ensemble, size, keys):
@@ -55,9 +87,8 @@ def measure_keys(bench, ensemble, size, keys):
         method.repeat(bench, ensemble, "one-client", "put", 1, **state)
         method.repeat(bench, ensemble, "events", "follow", WATCHERS)
         disk = statistics.median(allocated_bytes(member.data) for member in ensemble.members)
-        restart = restart_after_kill(bench, ensemble, kills=min(bench.rounds, 3), **state)
-        bench.results.append({"server": ensemble.name, "workload": "storage", "to": "all",
-                              "connections": 0, "disk_bytes": disk, "restart_s": restart})
+        restart = restart_after_kill(bench, ensemble, kills=1, **state)
+        add_result(bench, ensemble.name, "storage", {"disk_bytes": disk, "restart_s": restart})
 
 
 def compare_keys(bench, parts, arguments):
@@ -70,6 +101,34 @@ def compare_keys(bench, parts, arguments):
                                            arguments)]:
             with parts.attempt(f"{ensemble.name}, {SIZE_NAMES[size]}"), ensemble.running():
                 measure_keys(bench, ensemble, size, keys)
+
+
+def compare_on_empty_servers(bench, parts, arguments, etcd_commands):
+    conclave = method.configured(ConclaveAsEtcd("conclave", 3, arguments.built), arguments)
+    conclave.protocol = "http"  # For its own locks.
+    for ensemble in [conclave, Etcd("etcd", 3)]:
+        with parts.attempt(f"empty servers of {ensemble.name}"), ensemble.running():
+            if ensemble is conclave:
+                with IdleAgent(conclave).running() as agent:
+                    measure_idle(bench, conclave, agent)
+            else:
+                measure_idle(bench, ensemble)
+            for command in etcd_commands:
+                add_result(bench, ensemble.name, f"benchmark {command}",
+                           {"per_second": etcd_tools.rate_of(command, ensemble)})
+            for title, locks in LOCK_ROWS.items():
+                bench_locks.measure_rate(bench, [ensemble], method.CONNECTIONS, locks, title)
+
+
+def compare_lookups(bench, parts, arguments):
+    conclave = method.configured(Conclave("conclave", 1, arguments.built), arguments)
+    nginx = bench_registry.Nginx("nginx", 1)
+    with parts.attempt("lookups"), conclave.running(), nginx.running():
+        bench_registry.register_blocks(conclave, 0, bench_registry.BLOCKS)
+        files = bench_registry.copy_answers(conclave, nginx)
+        for ensemble, targets in [(conclave, bench_registry.READS), (nginx, files)]:
+            bench.load(ensemble, "ask", method.CONNECTIONS, name="health", target=targets["health"],
+                       keys=bench_registry.BLOCKS * bench_registry.BLOCK_SERVICES)
 
 
 def compare_zookeeper(bench, parts, arguments):
@@ -86,28 +145,33 @@ def compare_dns(bench, parts, arguments):
     with parts.attempt("DNS"):
         conclave = method.configured(Conclave("conclave", 1, arguments.built), arguments)
         results, _ = bench_dns.compare(conclave, ["a"], bench.rounds, bench.seconds)
-        bench.results += [one | {"workload": "dns", "to": "all", "connections": 0}
-                          for one in results]
+        for one in results:
+            add_result(bench, one["server"], "dns", one)
 
 
-def rows_of(megabytes):
+def rows_of(megabytes, etcd_commands):
     for size, size_name in SIZE_NAMES.items():
         for ours, api in APIS.items():
-            yield Row(f"rewrites of {size_name}, {api}", f"rewrites-{size}", "per_second", ours,
-                      aim=REWRITE_AIMS[size])
-            yield Row("bytes to the disk for each", f"rewrites-{size}", "device_bytes_per_write",
-                      ours, aim=1)
+            yield Row(f"updates of {size_name}, {api}", f"rewrites-{size}", "per_second", ours)
+            yield Row("disk bytes for each", f"rewrites-{size}", "device_bytes_per_write", ours)
     for title, measurement in [("reads", "gets"), ("one client's writes", "one-client"),
                                ("watch events", "events")]:
         for ours, api in APIS.items():
             yield Row(f"{title}, {api}", measurement, "per_second", ours)
+    for title in LOCK_ROWS:
+        yield Row(title, title, "per_second", "conclave")
+    for command in etcd_commands:
+        yield Row(f"etcd's `benchmark {command}`", f"benchmark {command}", "per_second", "conclave")
     mix = kubernetes.name_of(megabytes)
-    yield Row(f"the Kubernetes mix on {megabytes:,} MB", mix, "per_second", "conclave",
-              aim=kubernetes.RATE_AIM)
-    yield Row("its p99 latency", mix, "p99_us", "conclave", aim=kubernetes.P99_AIM)
+    yield Row(f"the Kubernetes mix on {megabytes:,} MB", mix, "per_second", "conclave")
+    yield Row("its p99 latency", mix, "p99_us", "conclave")
     for measurement, title in ZOOKEEPER_ROWS.items():
         yield Row(title, measurement, "per_second", "conclave", "zookeeper")
     yield Row("DNS answers per core", "dns", "per_core_second", "conclave", "unbound")
+    yield Row("health lookups", "health", "per_second", "conclave", "nginx")
+    for title, figure in [("resident memory", "resident_bytes"), ("CPU", "cpu_share")]:
+        yield Row(f"an idle server's {title}", "idle", figure, "conclave")
+        yield Row(f"an idle agent's {title}", "idle", figure, "agent", "")
     for title, measurement, figure in [
             ("resident memory", f"rewrites-{SMALL}", "resident_bytes"),
             ("anonymous memory", f"rewrites-{SMALL}", "anonymous_bytes"),
@@ -117,46 +181,49 @@ def rows_of(megabytes):
             yield Row(f"{title}, {api}", measurement, figure, ours)
 
 
-def cells_of(row, medians, peers):
+def cells_of(row, medians):
     """The ratio is bold where Conclave is worse than the peer."""
     divisor, pattern, more_is_better = UNITS[row.figure]
     values = [medians.get((row.measurement, server), {}).get(row.figure)
               for server in (row.ours, row.peer)]
     ours, theirs = ("failed" if one is None else pattern.format(one / divisor) for one in values)
-    cells = [row.title, ours, theirs, peers[row.peer]]
+    cells = [row.title, ours, row.peer and theirs, row.peer.replace("zookeeper", "ZooKeeper")]
     if not all(values):
-        return [*cells, "", ""]
+        return [*cells, ""]
     ratio = values[0] / values[1]
-
-    def reaches(bound):
-        return ratio >= bound if more_is_better else ratio <= bound
-
-    aim = "" if row.aim is None else (
-        f"at {'least' if more_is_better else 'most'} {row.aim}: {method.outcome(reaches(row.aim))}")
-    return [*cells, f"{ratio:.2f}" if reaches(1) else f"**{ratio:.2f}**", aim]
+    is_worse = ratio < 1 if more_is_better else ratio > 1
+    return [*cells, f"**{ratio:.2f}**" if is_worse else f"{ratio:.2f}"]
 
 
 def peer_versions():
     jars = bench_zookeeper.ReleasedZooKeeper.class_path.parent.glob("zookeeper-[0-9]*.jar")
     zookeeper = next((jar.stem.removeprefix("zookeeper-") for jar in jars), "(missing)")
-    return {"etcd": f"etcd {kubernetes.etcd_version()}",
-            "zookeeper": f"ZooKeeper {zookeeper}",
-            "unbound": f"unbound {method.version_of(bench_dns.UNBOUND, '-V')}"}
+    return (f"etcd {kubernetes.etcd_version()}, ZooKeeper {zookeeper}, "
+            f"unbound {method.version_of(bench_dns.UNBOUND, '-V')}")
 
 
 def run(arguments):
-    bench, parts = method.new_bench(arguments), method.Parts()
-    megabytes = kubernetes.megabytes_of(arguments)
-    compare_keys(bench, parts, arguments)
-    with parts.attempt("the Kubernetes mix"):
-        kubernetes.compare(bench, parts, arguments, [megabytes], method.LONG_RUN * bench.seconds)
-    compare_zookeeper(bench, parts, arguments)
-    compare_dns(bench, parts, arguments)
-    peers, medians = peer_versions(), method.figures(bench)
+    bench, parts = method.new_bench(arguments, full_seconds=2), method.Parts()
+    rounds, bench.rounds = arguments.rounds or (1 if arguments.quick else ROUNDS), 1
+    megabytes = (kubernetes.QUICK_MEGABYTES if arguments.megabytes is None
+                 else kubernetes.megabytes_of(arguments))
+    etcd_commands = list(etcd_tools.COMMANDS) if etcd_tools.install() else []
+    for number in range(rounds):
+        say(f"==== round {number + 1} of {rounds}")
+        compare_on_empty_servers(bench, parts, arguments, etcd_commands)
+        compare_lookups(bench, parts, arguments)
+        compare_dns(bench, parts, arguments)
+        compare_keys(bench, parts, arguments)
+        with parts.attempt("the Kubernetes mix"):
+            kubernetes.compare(bench, parts, arguments, [megabytes],
+                               method.LONG_RUN * bench.seconds)
+        compare_zookeeper(bench, parts, arguments)
+        bench.save(arguments.json)
+    medians = method.figures(bench)
     ours = method.version_of(arguments.binary or arguments.built / "conclave", "version",
                              after="Conclave v")
-    print(f"Conclave {ours}, {', '.join(peers.values())}; "
-          f"{bench.rounds} x {bench.seconds:g} s; {arguments.keys:,} keys\n")
-    method.print_markdown(["measurement", "Conclave", "peer", "which", "ratio", "aim"],
-                          [cells_of(row, medians, peers) for row in rows_of(megabytes)])
+    print(f"Conclave {ours}, {peer_versions()}; "
+          f"{rounds} x {bench.seconds:g} s; {arguments.keys:,} keys\n")
+    method.print_markdown(["measurement", "Conclave", "peer", "which", "ratio"],
+                          [cells_of(row, medians) for row in rows_of(megabytes, etcd_commands)])
     parts.finish(bench, arguments.json)
