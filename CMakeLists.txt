@@ -4,6 +4,7 @@ project(conclave VERSION 0.5.0 LANGUAGES CXX C
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_SOURCE_DIR}/cmake")
 include(Compiler)
+include(Profile)
 include(Dependencies)
 include(Targets)
 
