@@ -133,6 +133,12 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
     return row ? row->ready : 0;
   }
 
+  /// An earlier attempt with the same request ID may have taken one at another server.
+  bool may_have_task_for(const TaskWaiter& waiter) const {
+    const auto row = find_queue(whole_state(context_).rows(), queue_);
+    return row && (row->ready > trying_ || (row->taken > 0 && !waiter.command.request_id.empty()));
+  }
+
   /// Fails all idle waiters. Those with a TakeTask in flight fail after it completes.
   void fail_idle_waiters() {
     for (const auto& waiter : std::list(waiters_)) {
@@ -220,7 +226,7 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
     const auto barrier = co_await await_barrier(&wait_queue->context_, nullptr, api::ReadOptions{});
     waiter->has_timed_out = true;
     if (waiter->is_trying || !waiter->complete) co_return;
-    if (barrier && wait_queue->ready_tasks() > wait_queue->trying_) {
+    if (barrier && wait_queue->may_have_task_for(*waiter)) {
       waiter->is_trying = true;
       ++wait_queue->trying_;
       co_return co_await take(std::move(wait_queue), std::move(waiter));

@@ -1,5 +1,6 @@
 """`conclave queue`, `elect` and `limit` against a server."""
 
+import concurrent.futures
 import os
 import subprocess
 import time
@@ -52,6 +53,17 @@ class QueueCommands(unittest.TestCase):
         second = take()
         self.assertNotEqual(second, first)
         self.assertEqual(take(), second)
+
+    def test_a_repeated_take_gets_the_task_that_its_first_attempt_takes_meanwhile(self):
+        def take():
+            return self.server.put("/v1/queue/twice/take?wait=10s&lease=1h",
+                                   headers={"X-Conclave-Request-Id": "twice"})
+        with concurrent.futures.ThreadPoolExecutor(2) as attempts:
+            both = [attempts.submit(take), attempts.submit(take)]
+            wait_until(lambda: "\nconsul_http_queries_blocking 2\n"
+                       in self.server.get("/metrics").text())
+            self.server.put("/v1/queue/twice", "task")
+        self.assertEqual([one.result().text() for one in both], ["task", "task"])
 
     def test_dead_letters(self):
         self.run_one("queue", "put", "-attempts=1", "dead", "late")
