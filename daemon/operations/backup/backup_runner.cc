@@ -183,6 +183,20 @@ void BackupRunner::open_gap(Assignment& assignment) {
   log_.drop_through(log_.through());
 }
 
+/// A restore stops at the first change that is dated after its target. So a change from the future
+/// would hide all later ones, and a jump forward would pass for a time without changes.
+void BackupRunner::drop_misdated_changes(Assignment& assignment) {
+  const Nanos now = clock_.wall_now();
+  const Nanos offset = now - clock_.boot_now();
+  const Nanos step = offset - std::exchange(assignment.clock_offset, offset).value_or(offset);
+  const bool has_future = std::ranges::any_of(
+      log_.cut(thresholds.shipment_bytes).changes,
+      [now](const SharedChange& change) { return change->time > now + clock_step_patience; });
+  if (step <= clock_step_patience && !has_future) return;
+  log_warn("backup", "the clock was wrong, so the moments before its correction become a gap");
+  open_gap(assignment);
+}
+
 Task<Result<void>> BackupRunner::look_up(SharedAssignment assignment) {
   if (!assignment->repository) {
     CONCLAVE_CO_TRY_ASSIGN(auto opened, open(*assignment));
@@ -272,6 +286,7 @@ Task<Result<void>> BackupRunner::ship(SharedAssignment assignment) {
   }
   if (*assignment->has_ended) co_return Result<void>();
   if (assignment->shipped < log_.after()) open_gap(*assignment);
+  drop_misdated_changes(*assignment);
 
   ChangeLog::Cut cut = log_.cut(thresholds.shipment_bytes);
   CONCLAVE_ASSERT_WHY(assignment->shipped >= cut.after,

@@ -56,6 +56,7 @@ class BackupRunner {
     Attempts tests;
     std::optional<std::uint64_t> shipped;  ///< An index; nullopt = not looked up yet.
     bool met_other_history = false;
+    std::optional<Nanos> clock_offset;  ///< From the boot time, at the last shipment.
     Nanos look_again_at{};
     Nanos shipped_until{};
     Nanos restorable_until{};
@@ -79,6 +80,7 @@ class BackupRunner {
   Task<Result<void>> look_up(SharedAssignment assignment);
   Task<Result<void>> refuse_other_history(SharedAssignment assignment);
   void open_gap(Assignment& assignment);
+  void drop_misdated_changes(Assignment& assignment);
   Task<Result<void>> put(SharedAssignment assignment, ChangeLog::Cut cut);
   Task<Result<void>> ship(SharedAssignment assignment);
   Task<Result<void>> make_snapshot(SharedAssignment assignment);

@@ -13,6 +13,9 @@
 namespace conclave::daemon::backup {
 namespace {
 
+/// An incremental backup that spans more time has met an outage or a jump of the clock.
+constexpr Nanos steady_length_max = std::chrono::minutes(2);
+
 /// "" if nothing in the inventory lies beyond `reach`.
 std::string gap_after(const Reach& reach, const Inventory& inventory) {
   const auto incremental = std::ranges::upper_bound(inventory.incrementals, reach.position, {},
@@ -102,6 +105,7 @@ bool is_backdated(const StoredSnapshot& snapshot, Nanos target, const Inventory&
       reach.extend(one);
     }
   }
+  if (reach.until < target) return before <= steady_length_max;
   return after > before && after >= target - snapshot.time;
 }
 

@@ -39,8 +39,8 @@ Result<void> check_reach(const Reach& reach, std::optional<Nanos> target,
                          const Inventory& inventory, const std::string& damage = {});
 
 /// Whether the snapshot seems to precede `target` only because its clock was behind: earlier
-/// backups had recorded that moment already, and the snapshot's own changes jump over it when the
-/// clock is corrected. A restore of that moment must begin with an earlier snapshot.
+/// backups had recorded that moment already, and the snapshot's own changes end before it or jump
+/// over it. A restore of that moment must begin with an earlier snapshot.
 bool is_backdated(const StoredSnapshot& snapshot, Nanos target, const Inventory& inventory);
 
 /// An idle cluster stores an empty incremental backup after this time. It proves that nothing is

@@ -21,3 +21,4 @@ conclave_process_test(NAME backup_proof SCRIPT proof_test.py ISOLATED TIMEOUT 60
   ENVIRONMENT "${path}")
 conclave_process_test(NAME backup_successor SCRIPT successor_test.py ISOLATED TIMEOUT 600
   ENVIRONMENT "${path}")
+conclave_process_test(NAME backup_clock SCRIPT clock_test.py TIMEOUT 600)
