@@ -28,7 +28,7 @@ void keep_slower(std::optional<double>& ms, std::uint64_t us) {
   if (us > 0) ms = std::max(ms.value_or(0), static_cast<double>(us) / 1000);
 }
 
-struct Interval {
+struct SampledPeriod {
   api::MetricsPoint point;
   const MetricsSample* best = nullptr;
 
@@ -85,7 +85,7 @@ std::vector<ServerSamples> RecentSamples::after(std::uint64_t time) const {
 }
 
 std::vector<api::MetricsPoint> RecentSamples::points(std::uint64_t end) const {
-  std::map<std::uint64_t, Interval> intervals;
+  std::map<std::uint64_t, SampledPeriod> intervals;
   for (const auto& [node, samples] : by_node_) {
     for (const auto& [time, sample] : samples) {
       if (time <= end && time + sample_retention_s > end) intervals[time].add(node, sample);
