@@ -56,7 +56,9 @@ void Federation::close_links() {
 
 void Federation::renew_links() {
   for (const auto& link : links_.all()) {
-    if (link->key_id.empty()) link->calls->close("reconnecting with TLS verification");
+    if (!link->key_id.empty()) continue;
+    links_.expect_new_links(link->peer.datacenter);
+    link->calls->close("reconnecting with TLS verification");
   }
 }
 
@@ -222,6 +224,7 @@ void Federation::authorize_links() {
                               link->peer.generation > known->generation && link->key_id.empty();
     if (allowed || has_rejoined) continue;
     link->is_allowed = false;
+    links_.expect_new_links(peer.datacenter);
     parts_.main.spawn("unlink", close_soon(&parts_.main, link, allowed.error().message));
   }
 }

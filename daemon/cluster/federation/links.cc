@@ -21,6 +21,8 @@ namespace {
 constexpr Nanos ping_period = std::chrono::seconds(1);
 /// News causes load, and load changes round-trip times, so these alone are not announced at once.
 constexpr Nanos rtt_news_period = std::chrono::seconds(15);
+constexpr Nanos link_replacement_max = std::chrono::seconds(5);
+constexpr const char* link_is_closing = "the link is closing";
 constexpr std::size_t trial_bytes_max = 256 << 20;
 const api::RpcOptions link_limits{.calls_max = 16'384, .queued_bytes_max = 64 << 20};
 
@@ -219,12 +221,26 @@ std::vector<Path> Links::paths_to(const std::string& datacenter) const {
   return relayed;
 }
 
-/// A server that has just started, or has just learnt of a datacenter, is still dialling.
-Task<void> Links::await_first_link(std::string datacenter) {
-  const auto until =
-      patient_until_.try_emplace(datacenter, parts_.clock.boot_now() + link_silence_max).first;
-  while (parts_.clock.boot_now() < until->second && paths_to(datacenter).empty() &&
-         problems_[datacenter].empty()) {
+void Links::expect_new_links(const std::string& datacenter) {
+  replacing_until_[datacenter] = parts_.clock.boot_now() + link_replacement_max;
+}
+
+bool Links::expects_link(const std::string& datacenter) {
+  if (parts_.jobs.is_stopped() || !is_linked(parts_.stored, datacenter)) return false;
+  const Nanos now = parts_.clock.boot_now();
+  if (now < replacing_until_[datacenter]) return true;
+  // A server that has just started, or has just learnt of a datacenter, is still dialling.
+  return now < patient_until_[datacenter] && problems_[datacenter].empty() &&
+         paths_to(datacenter).empty();
+}
+
+/// Like next_link(), but it waits for a link that is expected.
+Task<std::shared_ptr<Link>> Links::await_link(std::string datacenter,
+                                              std::set<std::shared_ptr<Link>>* tried) {
+  patient_until_.try_emplace(datacenter, parts_.clock.boot_now() + link_silence_max);
+  for (;;) {
+    auto link = next_link(paths_to(datacenter), *tried);
+    if (link != nullptr || !expects_link(datacenter)) co_return link;
     co_await linked_.wait_for(std::chrono::milliseconds(100));
   }
 }
@@ -232,7 +248,6 @@ Task<void> Links::await_first_link(std::string datacenter) {
 Task<Result<api::Response>> Links::call(std::string datacenter, api::Request request,
                                         std::string node, std::shared_ptr<api::CallCancel> cancel) {
   if (!is_linked(parts_.stored, datacenter)) co_return std::unexpected(api::no_path_error());
-  co_await await_first_link(datacenter);
   request.set_header(api::takes_body_header, "1");
   const Nanos began = parts_.clock.boot_now();
   const auto wait =
@@ -240,7 +255,7 @@ Task<Result<api::Response>> Links::call(std::string datacenter, api::Request req
   const std::size_t write = api::is_read(request) || wait ? 0 : 1;
   Error failure = unreachable_error();
   std::set<std::shared_ptr<Link>> tried;
-  while (const auto link = next_link(paths_to(datacenter), tried)) {
+  while (const auto link = co_await await_link(datacenter, &tried)) {
     const std::uint64_t moves = link->moves;
     writes_ += write;
     auto reply = co_await call_on(
@@ -250,6 +265,8 @@ Task<Result<api::Response>> Links::call(std::string datacenter, api::Request req
     writes_ -= write;
     if (reply) co_return api::decode_answer(std::move(*reply));
     const Error& error = reply.error();
+    // The other datacenter may have stored a new link token first.
+    if (error.message.ends_with(link_is_closing)) expect_new_links(datacenter);
     // A call that was moved may later move back.
     if (link->moves != moves) tried.erase(link);
     const bool is_unknown = error.code == ErrorCode::unknown_outcome;
@@ -281,7 +298,7 @@ Task<Result<std::string>> Links::read_on(std::shared_ptr<Link> link, api::Reques
 
 Task<Result<api::RpcReply>> Links::on_request(std::shared_ptr<Link> link, std::string body,
                                               std::shared_ptr<api::CallEnd> end) {
-  if (link == nullptr || !link->is_allowed) co_return fail(ErrorCode::io, "the link is closing");
+  if (link == nullptr || !link->is_allowed) co_return fail(ErrorCode::io, link_is_closing);
   ByteReader in(body);
   const std::string destination(in.sized());
   const std::string origin(in.sized());

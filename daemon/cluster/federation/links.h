@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "api/rpc/duplex.h"
@@ -78,6 +79,8 @@ class Links {
   void count_refusal() { setting_->refused.add(); }
   /// Why the last link to that datacenter ended or could not be opened.
   std::string& problem_of(const std::string& datacenter) { return problems_[datacenter]; }
+  /// Its links are closed on purpose, so for some seconds requests wait for their successors.
+  void expect_new_links(const std::string& datacenter);
 
   /// Sends this to every peer, now and whenever one connects.
   void announce(LinkNews news);
@@ -106,7 +109,9 @@ class Links {
   Task<Result<api::RpcReply>> relay(std::string datacenter, std::string body,
                                     std::shared_ptr<api::CallEnd> end);
   void move_calls(const std::string& datacenter);
-  Task<void> await_first_link(std::string datacenter);
+  bool expects_link(const std::string& datacenter);
+  Task<std::shared_ptr<Link>> await_link(std::string datacenter,
+                                         std::set<std::shared_ptr<Link>>* tried);
 
   FederationParts& parts_;
   const std::function<void()> changed_;
@@ -116,6 +121,7 @@ class Links {
   std::map<std::string, std::string> problems_;
   /// By datacenter: until when requests wait for this process's first path to it.
   std::map<std::string, Nanos> patient_until_;
+  std::map<std::string, Nanos> replacing_until_;
   Condition linked_;
   // The news without and with the datacenters; each number rises when its text changes.
   std::string news_;

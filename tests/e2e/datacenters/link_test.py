@@ -147,6 +147,21 @@ class OpenDatacenters(unittest.TestCase):
             maker.kill()
             world.wait_for_path("dc2", "dc1")
 
+    def test_requests_go_on_while_a_new_token_replaces_the_links(self):
+        with Datacenters(dc1=3, dc2=1) as world:
+            dc1, dc2 = world.all.values()
+
+            def link():
+                dc2.operate("cluster", "link", dc1.operate("cluster", "link-token").strip())
+
+            def statuses():
+                return {server.get("/v1/kv/none?dc=dc2").status for server in dc1.members}
+
+            link()
+            eventually(lambda: statuses() == {404}, "a server has no link", dc1)
+            link()
+            self.assertEqual(statuses(), {404})
+
     def test_wan_settings_that_lead_nowhere_do_not_keep_a_cluster_from_serving(self):
         config = {"retry_join_wan": [f"127.0.0.1:{free_port()}", "no address:at all"],
                   "retry_max_wan": 1, "retry_interval_wan": "100ms", "serf_wan": "192.0.2.1",
