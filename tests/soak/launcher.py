@@ -10,6 +10,7 @@ import sys
 import tempfile
 import time
 
+from faulty_hardware import build_faulty_hardware
 from go_build import go_build
 from hosts import INSIDE
 from violations import HARNESS, Violation
@@ -24,13 +25,11 @@ Result = collections.namedtuple("Result", "plan violations observations steps_be
 
 def build_tools(directory):
     """Returns the paths of the linearizability checker and of the preloaded library."""
-    checker, library = directory / "linearizability", directory / "faulty_hardware.so"
+    checker = directory / "linearizability"
     built = go_build(HERE / "linearizability", checker)
     if built.returncode != 0:
         raise OSError(f"the linearizability checker cannot be built:\n{built.stderr}")
-    subprocess.run(["clang++-19", "-std=c++20", "-O1", "-shared", "-fPIC", "-o", library,
-                    "-fno-threadsafe-statics", HERE / "testbed" / "faulty_hardware.cc"], check=True)
-    return checker, library
+    return checker, build_faulty_hardware(directory)
 
 
 def in_namespaces(*command):

@@ -7,9 +7,11 @@
 namespace conclave::daemon::backup {
 
 void BackupClock::resume(std::string_view record, std::string_view boot_id) {
+  constexpr Nanos offset_max = Nanos::max() / 2;  // Sums of times must not overflow.
   const std::size_t space = record.find(' ');
   const auto offset = parse_i64(record.substr(0, space));
   if (!offset || space == record.npos || boot_id.empty()) return;
+  if (Nanos(*offset) < -offset_max || Nanos(*offset) > offset_max) return;
   if (record.substr(space + 1) != boot_id) {
     unproven_until_ = host_.boot_now() + clock_step_patience;
     return;

@@ -43,6 +43,13 @@ auto target_of(const api::BackupState& state) {
                   s.secret_access_key);
 }
 
+void redate_future_changes(ChangeLog::Cut& cut, Nanos now) {
+  for (SharedChange& change : cut.changes) {
+    if (change->time > now + clock_step_patience)
+      change = std::make_shared<const Change>(change->index, now, change->rows, change->purges);
+  }
+}
+
 }  // namespace
 
 BackupRunner::BackupRunner(const ServerCore& core, const Clock& clock, ChangeLog& log)
@@ -51,6 +58,8 @@ BackupRunner::BackupRunner(const ServerCore& core, const Clock& clock, ChangeLog
       log_(log),
       failures_(core.metrics.counter("conclave.backup.failures",
                                      "Snapshots and incremental backups that failed here.")),
+      gaps_(core.metrics.counter("conclave.backup.gaps",
+                                 "Gaps in the backups for which this server began a snapshot.")),
       shipper_(core.main, "backup-ship"),
       snapshotter_(core.main, "backup") {
   log_.on_purge([this] { restart_assignment(); });
@@ -141,6 +150,8 @@ Task<void> BackupRunner::attempt(SharedAssignment assignment, Attempts Assignmen
       log_info("backup", "changes are shipped again");
     attempts = {.next_at = began +
                            (kind == &Assignment::shipping ? assignment->timing.ship_interval : 0s)};
+    // The destination's speed limits how fast a backlog shrinks, and the period of work() does not.
+    if (log_.bytes() >= thresholds.shipment_bytes) begin_what_is_due();
     co_return;
   }
   const char* const what = kind == &Assignment::tests       ? "test the backups"
@@ -177,8 +188,10 @@ ClusterSecrets BackupRunner::secrets_of(const api::BackupState& state) const {
 }
 
 void BackupRunner::open_gap(Assignment& assignment) {
-  if (assignment.state.last && !assignment.gap)
+  if (assignment.state.last && !assignment.gap) {
     log_warn("backup", "changes are missing in the destination; making a new snapshot");
+    gaps_.add();
+  }
   assignment.gap = assignment.shipped = log_.through();
   log_.drop_through(log_.through());
 }
@@ -272,7 +285,8 @@ Task<Result<void>> BackupRunner::ship(SharedAssignment assignment) {
   const bool can_confirm = !assignment->ends_at && !core_.replica.leader().leader_id.empty();
   const bool is_settled =
       can_confirm && !assignment->gap && !assignment->snapshots.began && !log_.before_restore();
-  if (!assignment->shipped || assignment->shipped_until > clock_.wall_now() + clock_step_patience ||
+  const bool was_ahead = assignment->shipped_until > clock_.wall_now() + clock_step_patience;
+  if (!assignment->shipped || (was_ahead && !assignment->ends_at) ||
       (is_settled && clock_.boot_now() >= assignment->look_again_at)) {
     if (auto looked = co_await look_up(assignment); !looked) co_return looked;
   }
@@ -286,9 +300,11 @@ Task<Result<void>> BackupRunner::ship(SharedAssignment assignment) {
   }
   if (*assignment->has_ended) co_return Result<void>();
   if (assignment->shipped < log_.after()) open_gap(*assignment);
-  drop_misdated_changes(*assignment);
+  // No snapshot follows the last shipment, so it must not drop changes.
+  if (!assignment->ends_at) drop_misdated_changes(*assignment);
 
   ChangeLog::Cut cut = log_.cut(thresholds.shipment_bytes);
+  redate_future_changes(cut, clock_.wall_now());
   CONCLAVE_ASSERT_WHY(assignment->shipped >= cut.after,
                       "incremental backups are contiguous unless a gap was recorded");
   if (is_current && cut.through == log_.through()) cut.until = std::max(cut.until, asked);

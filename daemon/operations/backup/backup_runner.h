@@ -94,6 +94,7 @@ class BackupRunner {
   const Clock& clock_;
   ChangeLog& log_;
   Counter& failures_;
+  Counter& gaps_;
   SharedAssignment assignment_;
   Worker shipper_;
   Worker snapshotter_;

@@ -4,25 +4,22 @@ import base64
 import datetime
 import pathlib
 import struct
-import subprocess
 import tempfile
 import time
 import unittest
 
 from cluster import eventually
+from faulty_hardware import build_faulty_hardware
 from server_process import ServerProcess
 
-HARDWARE = pathlib.Path(__file__).parents[2] / "soak" / "testbed" / "faulty_hardware.cc"
 HOUR_S = 3600
 
 
 class Server(ServerProcess):
     def __init__(self, scratch):
         super().__init__(data_dir=str(scratch / "data"))
-        self.faults, self.library = scratch / "faults", scratch / "hardware.so"
+        self.faults, self.library = scratch / "faults", build_faulty_hardware(scratch)
         self.faults.write_bytes(bytes(16))
-        subprocess.run(["clang++-19", "-std=c++20", "-shared", "-fPIC", "-fno-threadsafe-statics",
-                        "-o", self.library, HARDWARE], check=True)
 
     def command(self):
         return ["env", f"LD_PRELOAD={self.library}", f"FAULTY_HARDWARE_FILE={self.faults}",
@@ -53,36 +50,65 @@ class Server(ServerProcess):
 
 
 class WrongClock(unittest.TestCase):
-    def check_reboot(self, shift):
-        scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        backups, record = str(scratch / "backups"), scratch / "data" / "backup-clock"
-        server = self.enterContext(Server(scratch))
-        server.run("backup", "schedule", "-to", backups, "-ship-interval", "2s").check_returncode()
-        moments = {"before": server.mark("before")}
+    def setUp(self):
+        self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.backups = str(self.scratch / "backups")
+        self.server = self.enterContext(Server(self.scratch))
+
+    def schedule(self, interval):
+        self.server.run("backup", "schedule", "-to", self.backups,
+                        "-ship-interval", interval).check_returncode()
+
+    def reboot(self, shift):
+        record = self.scratch / "data" / "backup-clock"
         eventually(record.exists, "the clock is not recorded")
-        server.stop()
+        self.server.stop()
         record.write_text("0 an earlier boot")
-        server.shift_clock(shift)
-        server.start().run("backup", "now").check_returncode()
+        self.server.shift_clock(shift)
+        self.server.start().run("backup", "now").check_returncode()
+
+    def check_restore(self, value, *flags):
+        file = str(self.scratch / f"{value}.snap")
+        done = self.server.run("restore", *flags, "-output", file, self.backups)
+        if value == "during" and "that can be reached" in done.stderr:
+            return
+        self.assertEqual(done.returncode, 0, f"{value}: {done.stderr}")
+        self.assertIn(f'"{base64.b64encode(value.encode()).decode()}"',
+                      self.server.run("snapshot", "decode", file).stdout, value)
+
+    def check_moments(self, shift):
+        server = self.server
+        self.schedule("2s")
+        moments = {"before": server.mark("before")}
+        self.reboot(shift)
         moments["during"] = server.mark("during", shift)
         server.put("/v1/kv/mark", "still during")
         server.shift_clock(0)
         moments["after"] = server.mark("after")
-
         for value, moment in moments.items():
-            file = str(scratch / f"{value}.snap")
-            done = server.run("restore", "-at", moment, "-output", file, backups)
-            if value == "during" and "that can be reached" in done.stderr:
-                continue
-            self.assertEqual(done.returncode, 0, f"{value}: {done.stderr}")
-            self.assertIn(f'"{base64.b64encode(value.encode()).decode()}"',
-                          server.run("snapshot", "decode", file).stdout, value)
+            self.check_restore(value, "-at", moment)
+        self.assertRegex(server.get("/metrics").text(), r"\nconclave_backup_gaps [1-9]")
+
+    def check_stop(self, shift):
+        self.schedule("1m")
+        self.reboot(shift)
+        self.server.put("/v1/kv/mark", "last")
+        self.server.shift_clock(0)
+        time.sleep(2)  # The server reads the clock every second.
+        self.server.stop()
+        self.check_restore("last")
 
     def test_ahead(self):
-        self.check_reboot(HOUR_S)
+        self.check_moments(HOUR_S)
 
     def test_behind(self):
-        self.check_reboot(-HOUR_S)
+        self.check_moments(-HOUR_S)
+
+    def test_a_stop_after_a_correction_backward_ships_all_changes(self):
+        self.check_stop(HOUR_S)
+
+    def test_a_stop_after_a_correction_forward_ships_all_changes(self):
+        self.check_stop(-HOUR_S)
 
 
 if __name__ == "__main__":

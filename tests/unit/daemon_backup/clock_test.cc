@@ -81,7 +81,8 @@ TEST(BackupClock, the_synchronisation_after_a_reboot_counts_at_once) {
 
 TEST(BackupClock, a_damaged_record_is_ignored) {
   const SteppingClock host;
-  for (const char* record : {"", "boot", "12", "x boot", " boot"}) {
+  for (const char* record : {"", "boot", "12", "x boot", " boot", "9223372036854775807 boot",
+                             "-9223372036854775807 boot"}) {
     BackupClock clock(host);
     clock.resume(record, "boot");
     EXPECT_EQ(clock.wall_now(), host.right()) << record;
