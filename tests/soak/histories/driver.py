@@ -81,9 +81,10 @@ class Context:
         self.lock = threading.Lock()
         self.next_value = itertools.count(1).__next__
 
-    def ask(self, host, method, path, body=None, *, write=False, timeout=4.0, headers=None):
+    def ask(self, host, method, path, body=None, *, write=False, timeout=4.0, headers=None,
+            is_expected=lambda reply: False):
         reply = host.ask(method, path, body, timeout, headers)
-        if write and reply.status not in (200, 404, 409):
+        if write and reply.status not in (200, 404, 409) and not is_expected(reply):
             self.histories.failed_writes.append(Failure(host.node, reply.end, reply.text()))
         return reply
 

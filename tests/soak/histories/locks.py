@@ -17,6 +17,9 @@ class Session(collections.namedtuple("Session", "id host incarnation created")):
         Only the fence protects the lock then."""
         return self.host.left_in >= self.incarnation or self.host.may_have_failed(self.created)
 
+    def explains(self, reply):
+        return "invalid session" in reply.text() and self.may_have_left()
+
 
 class Locks:
     def __init__(self, run):
@@ -50,7 +53,8 @@ class Locks:
             session = Session(reply.json()["ID"], host, incarnation, renewed / 1e9)
             while not run.stopping.is_set() and time.monotonic_ns() - renewed < 0.8 * TTL_NS:
                 reply = run.ask(run.any_server(rnd), "PUT",
-                                f"/v1/kv/{self.key(kind)}?acquire={session.id}", kind, write=True)
+                                f"/v1/kv/{self.key(kind)}?acquire={session.id}", kind, write=True,
+                                is_expected=session.explains)
                 if reply.is_true():
                     fence = int(reply.headers["X-Conclave-Fence"])
                     self.acquired.append((kind, reply.call, reply.end, fence))
