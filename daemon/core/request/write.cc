@@ -7,12 +7,12 @@
 #include <utility>
 #include <variant>
 
-#include "base/core/host_port.h"
 #include "base/core/text.h"
 #include "base/run/metric_families.h"
 #include "base/run/random.h"
 #include "base/run/sleep.h"
 #include "daemon/core/quota/advice.h"
+#include "daemon/core/request/author.h"
 #include "daemon/core/request/authorization/command_permissions.h"
 #include "daemon/core/request/authorization/permissions.h"
 #include "daemon/core/request/key_quotas.h"
@@ -27,8 +27,6 @@ namespace conclave::daemon {
 
 namespace {
 
-/// A client's request ID cannot contain this character.
-constexpr char request_id_separator = '\n';
 constexpr Nanos feature_wait_max = std::chrono::seconds(5);
 constexpr Nanos feature_poll_interval = std::chrono::milliseconds(50);
 
@@ -62,29 +60,6 @@ void report_refusal(Result<Outcome>& outcome) {
   if (!outcome.has_value() || outcome->error.empty()) return;
   const ErrorCode code = outcome->is_conflict ? ErrorCode::conflict : ErrorCode::failed;
   outcome = fail(code, outcome->reason, std::move(outcome->error));
-}
-
-/// Names the node that the client asked, and the client's address if it is on another host. An
-/// agent's own writes to the catalog have no author.
-std::string author_without_token(const Requester& requester, const CommandBody& body) {
-  const std::string& address = requester.address;
-  if (requester.node.empty()) return address;
-  if (is_loopback(address)) return requester.node;
-  if (!address.empty()) return address + "@" + requester.node;
-  // The client of a UNIX socket has no address either.
-  const Txn* const txn = body_as<Txn>(body);
-  const bool writes_keys = body_as<KvOp>(body) != nullptr || (txn != nullptr && !txn->ops.empty());
-  return writes_keys ? requester.node : "";
-}
-
-/// Prefixes the request ID with its author, so that two tokens using the same ID do not get each
-/// other's outcomes. Requires feature level release_0_3_level: older servers do not add the prefix,
-/// so a retry through one of them would be applied twice.
-void scope_request_id(AccessContext& context, Command& command) {
-  if (command.request_id.empty() || command.request_id.contains(request_id_separator)) return;
-  if (!context.settings->acl.enabled) return;
-  if (feature_level(whole_state(context).rows()) < release_0_3_level) return;
-  command.request_id = command.by + request_id_separator + command.request_id;
 }
 
 Result<QuotaCharge> charge_quotas(AccessContext& context, KeyQuotas* quotas, Command& command) {
@@ -148,9 +123,7 @@ Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester,
       co_return Outcome{.txn_errors = std::move(denials)};
     CONCLAVE_CO_TRY(allowed);
   }
-  command.by = identify(*context, *requester);
-  if (command.by.empty()) command.by = author_without_token(*requester, command.body);
-  scope_request_id(*context, command);
+  set_author(*context, *requester, command);
   // A reload may replace the settings while the command is under way.
   const std::shared_ptr<KeyQuotas> quotas = context->settings->key_quotas;
   CONCLAVE_CO_TRY_ASSIGN(const QuotaCharge charge, charge_quotas(*context, quotas.get(), command));

@@ -10,6 +10,7 @@
 #include "base/core/printable.h"
 #include "base/run/sleep.h"
 #include "daemon/core/read/queue_read.h"
+#include "daemon/core/request/author.h"
 #include "daemon/core/request/authorization/command_permissions.h"
 #include "daemon/core/request/cluster_state.h"
 #include "daemon/core/request/contact.h"
@@ -133,10 +134,28 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
     return row ? row->ready : 0;
   }
 
-  /// An earlier attempt with the same request ID may have taken one at another server.
-  bool may_have_task_for(const TaskWaiter& waiter) const {
-    const auto row = find_queue(whole_state(context_).rows(), queue_);
-    return row && (row->ready > trying_ || (row->taken > 0 && !waiter.command.request_id.empty()));
+  /// An earlier attempt with the same request ID may have taken a task at another server.
+  bool has_task_already(const TaskWaiter& waiter) const {
+    return has_succeeded_before(context_, waiter.requester, waiter.command);
+  }
+
+  /// Gives such waiters their tasks. It looks at every waiter, so one pass serves many changes.
+  void serve_repeats_soon() {
+    if (std::exchange(will_serve_repeats_, true)) return;
+    repeats_timer_.expires_after(take_retry_after);
+    repeats_timer_.async_wait([wait_queue = weak_from_this()](const boost::system::error_code&) {
+      if (const auto alive = wait_queue.lock()) alive->serve_repeats();
+    });
+  }
+
+  void serve_repeats() {
+    will_serve_repeats_ = false;
+    for (const auto& waiter : std::list(waiters_)) {
+      if (waiter->is_trying || !has_task_already(*waiter)) continue;
+      waiter->is_trying = true;
+      ++trying_;
+      context_.loop.spawn("take task for waiter", take(shared_from_this(), waiter));
+    }
   }
 
   /// Fails all idle waiters. Those with a TakeTask in flight fail after it completes.
@@ -152,6 +171,7 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
   void serve() {
     is_scheduled_ = false;
     if (is_cut_off(context_.replica)) return fail_idle_waiters();
+    serve_repeats_soon();
     std::vector<std::shared_ptr<TaskWaiter>> next;
     const std::uint64_t ready = ready_tasks();
     const std::uint64_t last_served = order_->last_of_first(queue_, ready);
@@ -226,7 +246,8 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
     const auto barrier = co_await await_barrier(&wait_queue->context_, nullptr, api::ReadOptions{});
     waiter->has_timed_out = true;
     if (waiter->is_trying || !waiter->complete) co_return;
-    if (barrier && wait_queue->may_have_task_for(*waiter)) {
+    if (barrier && (wait_queue->ready_tasks() > wait_queue->trying_ ||
+                    wait_queue->has_task_already(*waiter))) {
       waiter->is_trying = true;
       ++wait_queue->trying_;
       co_return co_await take(std::move(wait_queue), std::move(waiter));
@@ -241,6 +262,8 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
   std::list<std::shared_ptr<TaskWaiter>> waiters_;  ///< In arrival order.
   std::uint64_t trying_ = 0;
   bool is_scheduled_ = false;
+  bool will_serve_repeats_ = false;
+  Timer repeats_timer_{context_.loop.executor()};
   std::unique_ptr<QueueSubscriber> subscriber_;
 };
 

@@ -56,7 +56,7 @@ class QueueCommands(unittest.TestCase):
 
     def test_a_repeated_take_gets_the_task_that_its_first_attempt_takes_meanwhile(self):
         def take():
-            return self.server.put("/v1/queue/twice/take?wait=10s&lease=1h",
+            return self.server.put("/v1/queue/twice/take?wait=10m&lease=1h",
                                    headers={"X-Conclave-Request-Id": "twice"})
         with concurrent.futures.ThreadPoolExecutor(2) as attempts:
             both = [attempts.submit(take), attempts.submit(take)]

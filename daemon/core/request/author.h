@@ -1,0 +1,19 @@
+#pragma once
+
+/// The author of a command: the history names it, and request IDs are scoped to it.
+
+#include "daemon/core/command/command.h"
+#include "daemon/core/request/context.h"
+#include "daemon/core/request/requester.h"
+
+namespace conclave::daemon {
+
+/// A client's request ID cannot contain this character.
+inline constexpr char request_id_separator = '\n';
+
+void set_author(AccessContext& context, const Requester& requester, Command& command);
+
+/// Whether this server has applied a successful attempt of the requester with that request ID.
+bool has_succeeded_before(AccessContext& context, const Requester& requester, Command command);
+
+}  // namespace conclave::daemon
