@@ -217,7 +217,7 @@ Task<api::Response> lock::take(ServerContext* context, Requester requester, api:
   if (!command->request_id.empty()) {
     co_return co_await refused(
         ErrorCode::bad_request,
-        "a request ID cannot be used for a lock that is tied to the connection: use it "
+        "a request ID cannot be used for a lock that waits or is tied to the connection: use it "
         "with ?ttl or ?session and without ?wait");
   }
   auto calls = lock_calls(*context, std::move(requester), std::move(*command), acquire->waits());
