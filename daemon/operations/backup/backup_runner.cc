@@ -421,10 +421,13 @@ bool BackupRunner::ship_rest() {
   if (!assignment_->ends_at) {
     assignment_->ends_at = log_.through();
     assignment_->ends_by = now + last_shipment_max;
+    assignment_->shipping.error.clear();  // The destination may be back since the last attempt.
   }
-  if (assignment_->shipped >= assignment_->ends_at || now >= assignment_->ends_by ||
-      !assignment_->shipping.error.empty())
+  if (assignment_->shipped >= assignment_->ends_at) return false;
+  if (now >= assignment_->ends_by || !assignment_->shipping.error.empty()) {
+    log_warn("backup", "this server stops making backups before its last changes are shipped");
     return false;
+  }
   begin_what_is_due();
   return true;
 }

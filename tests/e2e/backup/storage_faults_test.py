@@ -101,6 +101,19 @@ class StorageFaults(BackupTest):
         self.assertEqual(snapshots_in(self.storage), [first])
         self.assert_restores(self.storage, "n", "during the outage", "-to", then)
 
+    def test_a_stop_right_after_an_outage_ships_all_changes(self):
+        self.schedule(self.storage)
+        with self.storage.failing("denied"):
+            self.write("n", "during the outage")
+            self.soon(lambda: self.metrics()["failures"] >= 3, "shipping does not back off")
+        self.server.stop()
+        with self.storage.failing("denied"):  # Otherwise the next process would repair the backups.
+            self.server.start()
+            self.must("DELETE", BACKUP)
+            self.server.stop()
+        self.server.start()
+        self.assert_restores(self.storage, "n", "during the outage")
+
     def test_writes_outrun_stalled_storage_in_bounded_memory(self):
         first = self.schedule(self.storage)
         before = self.ship("n", "before")
