@@ -110,9 +110,11 @@ class Leaks(unittest.TestCase):
         careless, quiet = (http_leak("", f"GET /v1/acl/roles?{BLOCKS}", token)
                            for token in (site.careless, site.quiet))
         with Leaker(site.server, careless) as leaker, Leaker(site.server, quiet) as other:
-            leaker.open(100)
-            eventually(lambda: "holds 100 of" in site.server.get("/v1/operator/problems").text(),
-                       "the pool is not full")
+            # Beside 100 connections that the server has not read yet, the poll would evict one.
+            for count in (90, 10):
+                leaker.open(count)
+                eventually(lambda: f"holds {leaker.opened} of"
+                           in site.server.get("/v1/operator/problems").text(), "it holds fewer")
             other.open(1)
             eventually(lambda: leaker.read(0.1) or leaker.has_paid, "nothing is evicted")
             other.read()
