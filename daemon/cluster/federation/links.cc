@@ -22,7 +22,6 @@ constexpr Nanos ping_period = std::chrono::seconds(1);
 /// News causes load, and load changes round-trip times, so these alone are not announced at once.
 constexpr Nanos rtt_news_period = std::chrono::seconds(15);
 constexpr Nanos link_replacement_max = std::chrono::seconds(5);
-constexpr const char* link_is_closing = "the link is closing";
 constexpr std::size_t trial_bytes_max = 256 << 20;
 const api::RpcOptions link_limits{.calls_max = 16'384, .queued_bytes_max = 64 << 20};
 
@@ -266,7 +265,7 @@ Task<Result<api::Response>> Links::call(std::string datacenter, api::Request req
     if (reply) co_return api::decode_answer(std::move(*reply));
     const Error& error = reply.error();
     // The other datacenter may have stored a new link token first.
-    if (error.message.ends_with(link_is_closing)) expect_new_links(datacenter);
+    if (error.reason == Reason::no_such_datacenter) expect_new_links(datacenter);
     // A call that was moved may later move back.
     if (link->moves != moves) tried.erase(link);
     const bool is_unknown = error.code == ErrorCode::unknown_outcome;
@@ -298,7 +297,8 @@ Task<Result<std::string>> Links::read_on(std::shared_ptr<Link> link, api::Reques
 
 Task<Result<api::RpcReply>> Links::on_request(std::shared_ptr<Link> link, std::string body,
                                               std::shared_ptr<api::CallEnd> end) {
-  if (link == nullptr || !link->is_allowed) co_return fail(ErrorCode::io, link_is_closing);
+  if (link == nullptr || !link->is_allowed)
+    co_return fail(ErrorCode::io, Reason::no_such_datacenter, "the link is closing");
   ByteReader in(body);
   const std::string destination(in.sized());
   const std::string origin(in.sized());
