@@ -39,6 +39,9 @@ void Node::State::become_follower(Term term, const NodeId& new_leader) {
   doubting_voters.clear();
   is_vetoed = false;
   own_vote_batch = 0;
+  // Vote requests that still wait for the disk describe a log that a leader may now overwrite.
+  std::erase_if(
+      held, [](const Held& one) { return std::holds_alternative<RequestVote>(one.message.body); });
   reset_election_timer();
 }
 

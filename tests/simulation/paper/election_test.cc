@@ -101,6 +101,16 @@ TEST(Figure2, votes_are_asked_for_and_given_only_once_they_are_on_disk) {
   EXPECT_TRUE(replies[0].granted);
 }
 
+TEST(Figure2, a_candidacy_that_ends_before_it_is_on_disk_asks_for_no_votes) {
+  Subject a(log_of_terms({1}, 1));
+  a.become_candidate();
+  const Ready asking = a.take();
+  a.receive("b", 2, Heartbeat{1, Index{0}});
+  ASSERT_EQ(a.node.role(), Role::follower);
+  a.node.persisted(asking.batch);
+  EXPECT_TRUE(a.sent<RequestVote>().empty());
+}
+
 // §5.2: "A candidate wins an election if it receives votes from a majority of the servers".
 TEST(Section5_2, a_majority_of_votes_elects) {
   struct Case {
