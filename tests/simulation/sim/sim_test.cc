@@ -60,6 +60,7 @@ TEST(Simulation, seeds_that_once_found_something_hold) {
       203154,   // The check: a learner's disk was lost, and it got its vote before anybody noticed.
       4001934,  // The check: a disk was lost that a change needed of which a deposed leader, who
                 // was asked, did not know.
+      77120707,  // A pre-vote waited for a hung disk until a leader had overwritten the log.
   };
   for (const std::uint64_t seed : regressions) {
     EXPECT_EQ(run_seed(seed, totals), "") << "seed " << seed;
@@ -80,6 +81,8 @@ TEST(Simulation, verification_heals_a_difference_in_apply) {
   for (std::uint64_t seed = 1; seed <= setting("SIM_DIFFERING", 3); ++seed) {
     EXPECT_EQ(run_seed(seed, totals, {.quiet_time = 120 * seconds}), "") << "seed " << seed;
   }
+  // The differing server is one of only two voters when it learns the verdict.
+  EXPECT_EQ(run_seed(46, totals, {.quiet_time = 120 * seconds}), "");
   mutate(Mutant::none);
   EXPECT_GE(totals.percent_of_runs("quarantines"), 50U);
 }

@@ -65,12 +65,20 @@ void World::act_on(const api::Verdict& verdict) {
     if (!quarantined_.emplace(server->number(), incarnation).second) continue;
     ++coverage_.quarantines;
     // Not from within its own apply.
-    timeline_.after(0, [this, &named = *server, incarnation] {
-      if (named.incarnation() != incarnation) return;
-      named.cannot_read_until(std::numeric_limits<SimTime>::max());
-      start_later(named, seconds);
-    });
+    timeline_.after(0, [this, &named = *server, incarnation] { quarantine(named, incarnation); });
   }
+}
+
+/// Like Verifier::watch(), the server waits until the other voters are a majority.
+void World::quarantine(SimServer& server, raft::Incarnation incarnation) {
+  if (server.incarnation() != incarnation) return;
+  const auto is_other = [&](const raft::NodeId& id) { return id != server.id(); };
+  if (!server.runs() || !has_quorum(server.node().configuration(), is_other)) {
+    timeline_.after(seconds, [this, &server, incarnation] { quarantine(server, incarnation); });
+    return;
+  }
+  server.cannot_read_until(std::numeric_limits<SimTime>::max());
+  start_later(server, seconds);
 }
 
 }  // namespace conclave::sim

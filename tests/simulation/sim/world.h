@@ -130,6 +130,7 @@ class World {
   /// False if a server has to heal.
   bool verify_all();
   void act_on(const api::Verdict& verdict);
+  void quarantine(SimServer& server, raft::Incarnation incarnation);
 
   // convergence.cc
   void converge(SimTime limit);
