@@ -155,6 +155,14 @@ Task<void> Links::ping_until_closed(std::shared_ptr<Link> link) {
 }
 
 void Links::announce(LinkNews news) {
+  // Spokes go on sending their requests to a hub that holds them for a new link.
+  for (Reach& reach : announced_reaches_) {
+    const auto current = std::ranges::find(news.reaches, reach.datacenter, &Reach::datacenter);
+    if (current == news.reaches.end() && is_replacing_links(reach.datacenter)) {
+      news.reaches.push_back(std::move(reach));
+    }
+  }
+  announced_reaches_ = news.reaches;
   std::vector<api::Datacenter> directory = std::exchange(news.datacenters, {});
   std::string text = api::to_json(news);
   LinkNews timeless = news;
@@ -224,12 +232,16 @@ void Links::expect_new_links(const std::string& datacenter) {
   replacing_until_[datacenter] = parts_.clock.boot_now() + link_replacement_max;
 }
 
+bool Links::is_replacing_links(const std::string& datacenter) {
+  return is_linked(parts_.stored, datacenter) &&
+         parts_.clock.boot_now() < replacing_until_[datacenter];
+}
+
 bool Links::expects_link(const std::string& datacenter) {
   if (parts_.jobs.is_stopped() || !is_linked(parts_.stored, datacenter)) return false;
-  const Nanos now = parts_.clock.boot_now();
-  if (now < replacing_until_[datacenter]) return true;
+  if (is_replacing_links(datacenter)) return true;
   // A server that has just started, or has just learnt of a datacenter, is still dialling.
-  return now < patient_until_[datacenter] && problems_[datacenter].empty() &&
+  return parts_.clock.boot_now() < patient_until_[datacenter] && problems_[datacenter].empty() &&
          paths_to(datacenter).empty();
 }
 
@@ -330,11 +342,13 @@ Task<Result<api::RpcReply>> Links::relay(std::string datacenter, std::string bod
   const auto cancel = std::make_shared<api::CallCancel>();
   end->on_abandoned([cancel] { cancel->cancel(); });
   std::set<std::shared_ptr<Link>> tried;
-  while (const auto link = next_link(paths_to(datacenter), tried)) {
-    if (link->peer.datacenter != datacenter || cancel->is_cancelled()) break;
+  while (is_linked(parts_.stored, datacenter)) {
+    const auto link = co_await await_link(datacenter, &tried);
+    if (link == nullptr || link->peer.datacenter != datacenter || cancel->is_cancelled()) break;
     auto reply =
         co_await link->calls->call(link_request_rpc.method, body, link_request_rpc.timeout, cancel);
     if (reply || !is_unsent(reply.error())) co_return reply;
+    if (reply.error().reason == Reason::no_such_datacenter) expect_new_links(datacenter);
   }
   co_return fail(ErrorCode::io, unreachable_error().message);
 }

@@ -109,6 +109,7 @@ class Links {
   Task<Result<api::RpcReply>> relay(std::string datacenter, std::string body,
                                     std::shared_ptr<api::CallEnd> end);
   void move_calls(const std::string& datacenter);
+  bool is_replacing_links(const std::string& datacenter);
   bool expects_link(const std::string& datacenter);
   Task<std::shared_ptr<Link>> await_link(std::string datacenter,
                                          std::set<std::shared_ptr<Link>>* tried);
@@ -122,6 +123,7 @@ class Links {
   /// By datacenter: until when requests wait for this process's first path to it.
   std::map<std::string, Nanos> patient_until_;
   std::map<std::string, Nanos> replacing_until_;
+  std::vector<Reach> announced_reaches_;
   Condition linked_;
   // The news without and with the datacenters; each number rises when its text changes.
   std::string news_;

@@ -4,7 +4,9 @@ import re
 import socket
 import struct
 import tempfile
+import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import eventually
 from datacenters import Datacenter, Datacenters
@@ -161,6 +163,30 @@ class OpenDatacenters(unittest.TestCase):
             eventually(lambda: statuses() == {404}, "a server has no link", dc1)
             link()
             self.assertEqual(statuses(), {404})
+
+    def test_a_hub_holds_requests_while_a_new_token_replaces_its_link(self):
+        behind_nat = {"is_reachable": False}
+        with Datacenters(hub=3, east=behind_nat, west=behind_nat) as world:
+            hub, east, west = world.all.values()
+
+            def link(spoke):
+                spoke.operate("cluster", "link", hub.operate("cluster", "link-token").strip())
+
+            link(east)
+            link(west)
+            world.wait_for_path("east", "west")
+
+            def relink():
+                for _ in range(3):
+                    link(west)
+                    time.sleep(3)  # The old links close meanwhile.
+
+            with ThreadPoolExecutor() as pool:
+                relinking = pool.submit(relink)
+                while not relinking.done():
+                    response = east.entrance().get("/v1/kv/none?dc=west")
+                    self.assertEqual(response.status, 404, response.text())
+                relinking.result()
 
     def test_wan_settings_that_lead_nowhere_do_not_keep_a_cluster_from_serving(self):
         config = {"retry_join_wan": [f"127.0.0.1:{free_port()}", "no address:at all"],
