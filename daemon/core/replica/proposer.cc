@@ -173,6 +173,12 @@ Result<void> Proposer::admit(Proposal& proposal) {
   if (proposal.admitted) return {};
   CONCLAVE_TRY(admit_level(proposal.command));
   Result<void> admitted = growth_.admit(proposal.command, proposal.encoded.size());
+  if (!admitted && !growth_.refusal()) {
+    // The growth since the last sample is only an upper bound, which must not refuse a write.
+    next_usage_sample_ = {};
+    sample_usage(context_.clock.boot_now());
+    admitted = growth_.admit(proposal.command, proposal.encoded.size());
+  }
   if (!admitted) context_.metrics.refused_growth.add();
   proposal.admitted = admitted.has_value();
   return admitted;

@@ -288,6 +288,22 @@ TEST_F(ReplicaTest, growth_is_refused_over_the_quota_and_recovers_by_itself) {
   EXPECT_TRUE((*again)->has_value());
 }
 
+TEST_F(ReplicaTest, a_burst_between_two_samples_is_refused_at_the_quota_and_not_before) {
+  options.quota_bytes = 100'000;
+  start_leading();
+  store.use.data_bytes = 0;
+  wait(seconds(1));
+  const std::string value(1000, 'v');
+  for (int i = 0; i < 200; ++i) {
+    const Answer answer = propose(set_key(fmt::format("k{}", i), value));
+    settle();
+    ASSERT_TRUE(*answer);
+    if ((*answer)->has_value()) store.use.data_bytes += value.size();
+  }
+  EXPECT_GE(store.use.data_bytes, 97'000U);
+  EXPECT_LE(store.use.data_bytes, options.quota_bytes);
+}
+
 TEST_F(ReplicaTest, growth_is_refused_when_the_disk_runs_full) {
   options.free_space_min_bytes = 1 << 20;
   start_leading();
