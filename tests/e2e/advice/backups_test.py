@@ -1,7 +1,10 @@
 """The advice about backups, recoveries and replicas that differ."""
 
+import contextlib
 import pathlib
+import subprocess
 import unittest
+from collections.abc import Iterator
 
 from cluster import Member, eventually
 from following import AdviceCase, follows, full_run, restart, set_clock
@@ -13,6 +16,16 @@ def give_own_directory(server: Member, path: pathlib.Path) -> None:
     command = server.command
     script = 'mount -t tmpfs none "$0" && exec "$@"'
     server.command = lambda: ["unshare", "--mount", "sh", "-c", script, str(path), *command()]
+
+
+@contextlib.contextmanager
+def read_only(path: pathlib.Path) -> Iterator[None]:
+    """Permissions would not stop root."""
+    subprocess.run(["mount", "--bind", "--read-only", path, path], check=True)
+    try:
+        yield
+    finally:
+        subprocess.run(["umount", "--lazy", path], check=True)
 
 
 class Backups(AdviceCase):
@@ -81,9 +94,10 @@ class Backups(AdviceCase):
         part = max((one for one in self.folder.glob("store/**/*") if one.is_file()),
                    key=lambda one: one.stat().st_size)
         part.write_bytes(part.read_bytes()[::-1])
-        self.shell("conclave backup schedule -interval 20s")
-        eventually(lambda: "backup_test_failed" in self.node.get("/v1/operator/problems").text(),
-                   "the damage is not found", self.site)
+        # A new snapshot would end the problem within a second.
+        with read_only(part.parent.parent):
+            self.shell("conclave backup schedule -interval 20s")
+            self.find("backup_test_failed")
         self.follow("backup_test_failed", shows=part.parent.name, codes=(1, 2))
         self.ends("backup_test_failed")
 
