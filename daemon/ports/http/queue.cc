@@ -219,9 +219,13 @@ Task<api::Response> queue::take(ServerContext* context, Requester requester, api
   const bool honours_ticket = !waits || current_feature_level(*context) >= release_0_3_level;
   if (command->request_id.empty() && honours_ticket) command->request_id = ticket_of(request);
   const Nanos deadline = context->clock.boot_now() + *wait;
-  if (waits && command->request_id.empty() && is_cut_off(context->replica)) {
+  if (waits && (!command->request_id.empty() || is_cut_off(context->replica))) {
     const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
     if (!barrier.has_value()) co_return api::error_response(barrier.error());
+    // A server that stalled has seen by now whether the worker moved to another one. Nothing would
+    // requeue the task before its lease ends, so the cancellation has no grace period.
+    const auto wanted = requester.cancellation.check(context->clock.boot_now() + cancel_grace);
+    if (!wanted.has_value()) co_return api::error_response(wanted.error());
   }
   // An earlier attempt with this request ID may already have taken a task.
   for (int requeued = 0; !waits || !command->request_id.empty(); ++requeued) {

@@ -1,11 +1,14 @@
 """`conclave queue`, `elect` and `limit` against a server."""
 
 import concurrent.futures
+import http.client
 import os
+import signal
 import subprocess
 import time
 import unittest
 
+from cluster import Cluster
 from server_process import START_DEADLINE_S, ServerProcess, binary, wait_until
 
 
@@ -152,6 +155,28 @@ class QueueCommands(unittest.TestCase):
             self.assertEqual(self.run_one("limit", "-burst=1", "-n=3", "even", "true")[0], 0)
         self.assertGreater(time.monotonic() - began, 0.99)
         self.assertEqual(self.run_one("limit", "-burst=1", "-n=0", "even", "true")[0], 125)
+
+
+class StalledServers(unittest.TestCase):
+    def test_a_take_that_its_worker_has_abandoned_takes_nothing(self):
+        with Cluster() as cluster:
+            for role in ("follower", "leader"):
+                leader = cluster.wait_for_leader()
+                stalled = leader if role == "leader" else cluster.followers()[0]
+                other = next(one for one in cluster.members if one is not stalled)
+                queue = f"/v1/queue/{role}"
+                other.put(queue, "task")
+                stalled.signal(signal.SIGSTOP)
+                worker = http.client.HTTPConnection(stalled.address)
+                worker.request("PUT", f"{queue}/take?wait=1m&lease=1h",
+                               headers={"X-Conclave-Request-Id": role})
+                worker.close()
+                cluster.write("during", role, other)
+                stalled.signal(signal.SIGCONT)
+                for _ in range(3):  # These follow the take into the log.
+                    cluster.write("after", role, stalled)
+                with self.subTest(role):
+                    self.assertEqual(other.get(queue).json()["Ready"], 1)
 
 
 if __name__ == "__main__":
