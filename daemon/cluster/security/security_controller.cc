@@ -70,6 +70,20 @@ std::string lag_of(const api::SecurityReport& report, api::SecurityStep next) {
                      report.step, fmt::join(behind, ", "), count > behind.size() ? ", ..." : "");
 }
 
+/// Repeats `attempt`, which reads the security state and writes it, while other changes overtake
+/// it.
+template <class Attempt>
+auto retry_conflicts(SecurityController* controller, Attempt attempt) -> decltype(attempt()) {
+  constexpr int conflicts_max = 100;
+  for (int conflicts = 0;; ++conflicts) {
+    const std::uint64_t before = controller->read().modify_index;
+    auto result = co_await attempt();
+    const bool is_conflict = !result && result.error().code == ErrorCode::unavailable &&
+                             controller->read().modify_index != before;
+    if (!is_conflict || conflicts == conflicts_max) co_return result;
+  }
+}
+
 }  // namespace
 
 template <class T>
@@ -400,12 +414,15 @@ void SecurityController::add_revoked(api::ClusterSecurity& security,
 }
 
 Task<Result<void>> SecurityController::revoke(std::string node) {
-  api::ClusterSecurity security = read();
   // With auto_encrypt, revoking is pointless: any agent can request a new certificate.
-  const bool is_in_vain = security.ca_bundle.empty() || parts_.options.certifies_agents;
+  const bool is_in_vain = read().ca_bundle.empty() || parts_.options.certifies_agents;
   if (is_in_vain) co_return Result<void>();
-  add_revoked(security, node);
-  if (auto written = co_await write(std::move(security)); !written) co_return written;
+  const auto attempt = [&] {
+    api::ClusterSecurity security = read();
+    add_revoked(security, node);
+    return write(std::move(security));
+  };
+  CONCLAVE_CO_TRY(co_await retry_conflicts(this, attempt));
   co_return co_await access_.node_tokens().remove(std::move(node));
 }
 
@@ -413,14 +430,15 @@ Task<Result<api::SecurityReport>> SecurityController::security_report() {
   return on_main(report_on_main());
 }
 Task<Result<void>> SecurityController::change_security(api::SecurityChange request) {
-  return on_main(change_on_main(std::move(request)));
+  return on_main(retry_conflicts(this, [this, request] { return change_on_main(request); }));
 }
 Task<Result<api::NewJoinToken>> SecurityController::create_join_token(
     api::JoinTokenRequest request) {
-  return on_main(create_join_token_on_main(std::move(request)));
+  return on_main(
+      retry_conflicts(this, [this, request] { return create_join_token_on_main(request); }));
 }
 Task<Result<void>> SecurityController::remove_join_token(std::string id) {
-  return on_main(remove_join_token_on_main(std::move(id)));
+  return on_main(retry_conflicts(this, [this, id] { return remove_join_token_on_main(id); }));
 }
 
 }  // namespace conclave::daemon

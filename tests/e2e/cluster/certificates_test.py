@@ -8,6 +8,7 @@ import ssl
 import threading
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster, eventually
 from server_process import free_port
@@ -139,6 +140,30 @@ class Certificates(SecuredCluster):
         guest.start(wait=False)
         eventually(lambda: guest.get("/v1/kv/a?raw").text() == "c", "it does not join again",
                    self.cluster)
+
+
+class ConcurrentChanges(SecuredCluster):
+    server_count, agent_count = 1, 1
+
+    def test_no_change_fails_because_of_another(self):
+        self.lead_to("certified")
+        self.agents[0].kill()
+
+        def must(method, path, body=None):
+            response = self.cluster.members[0].request(method, path, body)
+            self.assertEqual(response.status, 200, response.text())
+            return response
+
+        def change(number):
+            made = must("POST", "/v1/operator/security/pass", {}).json()
+            if number == 0:
+                must("PUT", "/v1/agent/force-leave/agent-0")
+            must("PUT", "/v1/operator/security", {"CertificateTTL": f"{number + 1}h"})
+            must("DELETE", f"/v1/operator/security/pass/{made['ID']}")
+
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(change, range(24)))
+        self.assertEqual(self.report()["Revoked"], ["agent-0"])
 
 
 class Renewal(SecuredCluster):
