@@ -23,8 +23,6 @@ namespace {
 
 /// Maximum concurrent enrolments, since they are unauthenticated. Further callers must retry.
 constexpr std::size_t enrolments_max = 32;
-/// An attempt fails only if another node was enrolled concurrently.
-constexpr int attempts_max = 20;
 constexpr std::size_t name_bytes_max = 256;
 
 /// The same error covers a wrong id, a wrong secret and an expired token.
@@ -174,30 +172,29 @@ Result<void> Enrolment::authorize(const EnrolCall& call, api::ClusterSecurity& s
   return former || !parts_.options.certifies_agents ? former : authorize_agent(call);
 }
 
+Task<Result<void>> Enrolment::admit(EnrolCall call, Nanos now) {
+  const api::ClusterSecurity before = security_.read();
+  if (before.ca_bundle.empty()) {
+    co_return fail(ErrorCode::failed,
+                   parts_.options.certifies_agents
+                       ? "this cluster is still creating its CA: try again"
+                       : "this cluster is not secured: start the node with -retry-join instead");
+  }
+  api::ClusterSecurity security = before;
+  CONCLAVE_CO_TRY(authorize(call, security, now));
+  const auto known = find_member(parts_.reader.open().rows(), call.name);
+  CONCLAVE_CO_TRY(check_place(parts_.reader.open().rows(), call));
+  // Revoke the certificates of the name's previous owner.
+  if (known && !call.pass.empty()) security_.add_revoked(security, call.name);
+  if (known && known->id != call.id) CONCLAVE_CO_TRY(co_await NodeTokens(parts_).end(call.name));
+  if (security == before) co_return Result<void>();
+  co_return co_await security_.write(std::move(security));
+}
+
 Task<Result<std::string>> Enrolment::enrol_as_leader(EnrolCall call) {
   const Nanos now = parts_.clock.wall_now();
-  for (int attempt = 0;; ++attempt) {
-    const api::ClusterSecurity before = security_.read();
-    if (before.ca_bundle.empty()) {
-      co_return fail(ErrorCode::failed,
-                     parts_.options.certifies_agents
-                         ? "this cluster is still creating its CA: try again"
-                         : "this cluster is not secured: start the node with -retry-join instead");
-    }
-    api::ClusterSecurity security = before;
-    CONCLAVE_CO_TRY(authorize(call, security, now));
-    const auto known = find_member(parts_.reader.open().rows(), call.name);
-    CONCLAVE_CO_TRY(check_place(parts_.reader.open().rows(), call));
-    // Revoke the certificates of the name's previous owner.
-    if (known && !call.pass.empty()) security_.add_revoked(security, call.name);
-    if (known && known->id != call.id) CONCLAVE_CO_TRY(co_await NodeTokens(parts_).end(call.name));
-    if (security == before) break;
-    const auto written = co_await security_.write(std::move(security));
-    if (written) break;
-    if (written.error().code != ErrorCode::unavailable || attempt == attempts_max) {
-      co_return std::unexpected(written.error());
-    }
-  }
+  const auto attempt = [&] { return admit(call, now); };
+  CONCLAVE_CO_TRY(co_await security_.retry_conflicts(attempt));
   const ReadSnapshot snapshot = parts_.reader.open();
   api::ClusterSecurity security = security_.read();
   security.ca_bundle = split_cas(security.ca_bundle).first;  // The reply must fit into a hello.

@@ -30,6 +30,8 @@ class Enrolment {
  private:
   Task<Result<std::string>> enrol(EnrolCall call);
   Task<Result<std::string>> enrol_as_leader(EnrolCall call);
+  /// Authorizes the node, and records the use of its join token.
+  Task<Result<void>> admit(EnrolCall call, Nanos now);
   /// Checks whether the node may get a certificate. Changes `security` only if a write is needed.
   Result<void> authorize(const EnrolCall& call, api::ClusterSecurity& security, Nanos now) const;
   Result<void> authorize_agent(const EnrolCall& call) const;

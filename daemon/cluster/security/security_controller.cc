@@ -70,20 +70,6 @@ std::string lag_of(const api::SecurityReport& report, api::SecurityStep next) {
                      report.step, fmt::join(behind, ", "), count > behind.size() ? ", ..." : "");
 }
 
-/// Repeats `attempt`, which reads the security state and writes it, while other changes overtake
-/// it.
-template <class Attempt>
-auto retry_conflicts(SecurityController* controller, Attempt attempt) -> decltype(attempt()) {
-  constexpr int conflicts_max = 100;
-  for (int conflicts = 0;; ++conflicts) {
-    const std::uint64_t before = controller->read().modify_index;
-    auto result = co_await attempt();
-    const bool is_conflict = !result && result.error().code == ErrorCode::unavailable &&
-                             controller->read().modify_index != before;
-    if (!is_conflict || conflicts == conflicts_max) co_return result;
-  }
-}
-
 }  // namespace
 
 template <class T>
@@ -422,7 +408,7 @@ Task<Result<void>> SecurityController::revoke(std::string node) {
     add_revoked(security, node);
     return write(std::move(security));
   };
-  CONCLAVE_CO_TRY(co_await retry_conflicts(this, attempt));
+  CONCLAVE_CO_TRY(co_await retry_conflicts(attempt));
   co_return co_await access_.node_tokens().remove(std::move(node));
 }
 
@@ -430,15 +416,14 @@ Task<Result<api::SecurityReport>> SecurityController::security_report() {
   return on_main(report_on_main());
 }
 Task<Result<void>> SecurityController::change_security(api::SecurityChange request) {
-  return on_main(retry_conflicts(this, [this, request] { return change_on_main(request); }));
+  return on_main(retry_conflicts([this, request] { return change_on_main(request); }));
 }
 Task<Result<api::NewJoinToken>> SecurityController::create_join_token(
     api::JoinTokenRequest request) {
-  return on_main(
-      retry_conflicts(this, [this, request] { return create_join_token_on_main(request); }));
+  return on_main(retry_conflicts([this, request] { return create_join_token_on_main(request); }));
 }
 Task<Result<void>> SecurityController::remove_join_token(std::string id) {
-  return on_main(retry_conflicts(this, [this, id] { return remove_join_token_on_main(id); }));
+  return on_main(retry_conflicts([this, id] { return remove_join_token_on_main(id); }));
 }
 
 }  // namespace conclave::daemon

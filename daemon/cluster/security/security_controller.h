@@ -56,6 +56,18 @@ class SecurityController final : public SecurityOperations {
   api::ClusterSecurity read();
   /// Fails with ErrorCode::unavailable if the state has changed since it was read.
   Task<Result<void>> write(api::ClusterSecurity security);
+  /// Repeats `attempt`, which calls read() and write(), while other changes overtake it.
+  template <class Attempt>
+  auto retry_conflicts(Attempt attempt) -> decltype(attempt()) {
+    constexpr int conflicts_max = 100;
+    for (int conflicts = 0;; ++conflicts) {
+      const std::uint64_t before = read().modify_index;
+      auto result = co_await attempt();
+      const bool is_conflict =
+          !result && result.error().code == ErrorCode::unavailable && read().modify_index != before;
+      if (!is_conflict || conflicts == conflicts_max) co_return result;
+    }
+  }
 
   // SecurityOperations
   Task<Result<api::SecurityReport>> security_report() override;
