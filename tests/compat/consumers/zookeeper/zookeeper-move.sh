@@ -8,4 +8,3 @@ tests=$HERE/../../..
 PYTHONPATH=$tests/support:$tests/e2e/zookeeper /usr/bin/python3 -B \
   "$tests/e2e/zookeeper/data/move_real_ensemble.py" "$PACKAGES/zookeeper/*"
 same "the trees are equal after each move" 0 $?
-conclude
