@@ -110,8 +110,10 @@ ConnectionLock::ConnectionLock(ConnectionLocks& locks, std::shared_ptr<LockCalls
       deadline_(locks.clock_.boot_now() + wait),
       changed_(locks.loop_) {}
 
-Task<Result<Response>> ConnectionLock::begin(std::shared_ptr<ConnectionLock> lock) {
-  const Result<void> arrived = co_await lock->arrive();
+Task<Result<Response>> ConnectionLock::begin(std::shared_ptr<ConnectionLock> lock,
+                                             CancelToken cancellation) {
+  Result<void> arrived = co_await lock->arrive();
+  if (arrived) arrived = cancellation.check(lock->locks_.clock_.boot_now());
   Result<Response> response;
   if (!arrived) {
     response = std::unexpected(arrived.error());

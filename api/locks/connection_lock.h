@@ -25,7 +25,8 @@ class ConnectionLock : public std::enable_shared_from_this<ConnectionLock> {
   ConnectionLock(ConnectionLocks& locks, std::shared_ptr<LockCalls> calls, Nanos wait);
 
   /// Implements ConnectionLocks::take().
-  static Task<Result<Response>> begin(std::shared_ptr<ConnectionLock> lock);
+  static Task<Result<Response>> begin(std::shared_ptr<ConnectionLock> lock,
+                                      CancelToken cancellation);
 
  private:
   class WaitingClient;

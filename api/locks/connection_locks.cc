@@ -16,8 +16,10 @@ constexpr Nanos idle_max = std::chrono::minutes(1);
 
 }  // namespace
 
-Task<Result<Response>> ConnectionLocks::take(std::shared_ptr<LockCalls> calls, Nanos wait) {
-  return ConnectionLock::begin(std::make_shared<ConnectionLock>(*this, std::move(calls), wait));
+Task<Result<Response>> ConnectionLocks::take(std::shared_ptr<LockCalls> calls, Nanos wait,
+                                             CancelToken cancellation) {
+  return ConnectionLock::begin(std::make_shared<ConnectionLock>(*this, std::move(calls), wait),
+                               std::move(cancellation));
 }
 
 Task<Result<std::shared_ptr<ConnectionLease>>> ConnectionLocks::lease() {

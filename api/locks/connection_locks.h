@@ -40,8 +40,9 @@ class ConnectionLocks {
 
   /// Responds with the fencing token, after waiting up to `wait` for the lock. For a lock that is
   /// tied to the connection, the body stays open while it is held. Returns an error only if the
-  /// initial LockCalls::take() fails.
-  Task<Result<Response>> take(std::shared_ptr<LockCalls> calls, Nanos wait);
+  /// initial LockCalls::take() fails, or if the client has given up by its end.
+  Task<Result<Response>> take(std::shared_ptr<LockCalls> calls, Nanos wait,
+                              CancelToken cancellation = {});
 
   /// Call before the node closes its connections. Holders may still be working, so their locks are
   /// not released but left to expire with the lease.

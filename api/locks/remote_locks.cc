@@ -198,7 +198,8 @@ Task<Response> RemoteLocks::take(Request request) {
     co_return relay_waiting(loop_, send_, std::move(request));
   }
   if (ConnectionLocks* const locks = locks_in(datacenter_of(request))) {
-    auto response = co_await locks->take(std::make_shared<RemoteLockCalls>(send_, request), wait);
+    auto response = co_await locks->take(std::make_shared<RemoteLockCalls>(send_, request), wait,
+                                         request.cancellation);
     if (response) co_return std::move(*response);
     if (response.error().code != ErrorCode::not_allowed) co_return error_response(response.error());
   }

@@ -180,8 +180,10 @@ Task<api::Response> take_for_agent(std::shared_ptr<api::LockCalls> calls, std::s
 }
 
 Task<api::Response> take_for_connection(ServerContext* context,
-                                        std::shared_ptr<api::LockCalls> calls, Nanos wait) {
-  auto response = co_await connection_locks_of(*context).take(std::move(calls), wait);
+                                        std::shared_ptr<api::LockCalls> calls, Nanos wait,
+                                        CancelToken cancellation) {
+  auto response =
+      co_await connection_locks_of(*context).take(std::move(calls), wait, std::move(cancellation));
   co_return response ? std::move(*response) : api::error_response(response.error());
 }
 
@@ -224,7 +226,8 @@ Task<api::Response> lock::take(ServerContext* context, Requester requester, api:
   const std::string_view lease = request.header(api::lease_header);
   if (is_connection_lease(lease))
     co_return co_await take_for_agent(std::move(calls), std::string(lease), ticket_of(request));
-  co_return co_await take_for_connection(context, std::move(calls), acquire->wait);
+  co_return co_await take_for_connection(context, std::move(calls), acquire->wait,
+                                         request.cancellation);
 }
 
 Task<api::Response> lock::release(ServerContext* context, Requester requester, api::Request request,
