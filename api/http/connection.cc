@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/http/reason_header.h"
 #include "api/http/server_state.h"
 #include "base/core/assert.h"
 #include "base/net/address.h"
@@ -27,6 +28,12 @@ Response plain_text(int status, std::string text) {
   response.content_type = "text/plain; charset=utf-8";
   response.body = std::move(text);
   return response;
+}
+
+Task<Response> drop_abandoned_write() {
+  co_return with_reason(
+      Reason::cancelled,
+      plain_text(503, "the client closed its connection before the request was read"));
 }
 
 }  // namespace
@@ -188,6 +195,8 @@ Task<Response> Connection::hand_over(RequestParser& parser) {
   describe_client(parser.request());
   transport_.cancel_at_end(parser.request().cancellation);
   enter(Phase::handling, phase_since_);
+  if (transport_.is_abandoned() && parser.request().method != Method::get && !head_only_)
+    return drop_abandoned_write();
   return server_->handler.handle(std::move(parser.request()));
 }
 

@@ -64,7 +64,7 @@ Task<void> Connection::multiplex_if_asked() {
   Scheduler& scheduler = Scheduler::of(server_->loop.executor());
   for (std::string_view bytes = input_;;) {
     charge_frames(scheduler, *share_);
-    if (!parse_some(*multiplexer_, bytes, server_->clock)) break;
+    if (transport_.is_abandoned() || !parse_some(*multiplexer_, bytes, server_->clock)) break;
     // The rest may be in the buffer that all connections of this loop share.
     input_ = std::string(bytes);
     input_.shrink_to_fit();

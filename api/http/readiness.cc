@@ -1,5 +1,8 @@
 #include "api/http/readiness.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -21,6 +24,14 @@ constexpr int changes_max = 32;
 /// renewal behind them would otherwise wait one slice of the scheduler for each batch.
 constexpr auto batches_time_max = std::chrono::milliseconds(1);
 constexpr std::uint32_t input = EPOLLIN | EPOLLRDHUP | EPOLLET;
+
+/// The time since the kernel last received data. It is 0 for a UNIX socket, which records none.
+Nanos input_age(int descriptor) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  ::getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size);
+  return std::chrono::milliseconds(info.tcpi_last_data_recv);
+}
 
 }  // namespace
 
@@ -70,7 +81,8 @@ void ReadySocket::cancel_at_end(CancelToken token) {
 void ReadySocket::report_input(std::uint32_t events) {
   if ((events & ~static_cast<std::uint32_t>(EPOLLOUT)) == 0) return;
   readable_ = true;
-  if ((events & (EPOLLRDHUP | EPOLLHUP)) != 0) ended_ = true;
+  if ((events & (EPOLLRDHUP | EPOLLHUP)) != 0 && !std::exchange(ended_, true))
+    is_abandoned_ = input_age(descriptor_) >= cancel_grace;
   if (ended_) cancelled_at_end_.cancel();
   if (reader_) std::exchange(reader_, nullptr)({});
 }

@@ -43,6 +43,9 @@ class ReadySocket {
   void note_rest(bool may_have_more) { readable_ = may_have_more || ended_; }
   /// Cancels the token when either side closes, or now if the peer has. Replaces an earlier token.
   void cancel_at_end(CancelToken token);
+  /// Whether the peer has closed, and its last input was `cancel_grace` old when the loop noticed.
+  /// Writes that are still unread, as after a stall of this process, must then be dropped.
+  bool is_abandoned() const { return is_abandoned_; }
   void stop_waiting();
   void close();
 
@@ -57,6 +60,7 @@ class ReadySocket {
   int descriptor_;
   bool readable_ = false;
   bool ended_ = false;  ///< The peer has closed; epoll reports this only once.
+  bool is_abandoned_ = false;
   CancelToken cancelled_at_end_;
   Callback reader_;
   std::unique_ptr<Callback> writer_;  ///< Rarely set: most writes fit in the socket buffer.

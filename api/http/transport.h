@@ -73,6 +73,7 @@ class Transport {
   /// True if data has arrived that read() has not returned yet.
   bool has_input();
   void cancel_at_end(CancelToken token) { socket_.cancel_at_end(std::move(token)); }
+  bool is_abandoned() const { return socket_.is_abandoned(); }
   /// Shuts down the sending side; reading still works.
   void end_output();
   void close();

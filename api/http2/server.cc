@@ -124,7 +124,7 @@ class Http2Server final : public Multiplexer {
                      std::size_t size, void* user);
   static int on_frame(nghttp2_session*, const nghttp2_frame* frame, void* user);
   static int on_sent(nghttp2_session* session, const nghttp2_frame* frame, void* user);
-  static int on_close(nghttp2_session*, std::int32_t id, std::uint32_t, void* user);
+  static int on_close(nghttp2_session*, std::int32_t id, std::uint32_t error, void* user);
   static ssize_t give_output(nghttp2_session* session, std::int32_t id, std::uint8_t* to,
                              std::size_t room, std::uint32_t* flags, nghttp2_data_source*,
                              void* user);
@@ -324,8 +324,13 @@ int Http2Server::on_sent(nghttp2_session* session, const nghttp2_frame* frame, v
                                    NGHTTP2_NO_ERROR);
 }
 
-int Http2Server::on_close(nghttp2_session*, std::int32_t id, std::uint32_t, void* user) {
-  if (const auto closed = of(user).streams_.extract(id)) closed.mapped().exchange->cancel();
+int Http2Server::on_close(nghttp2_session*, std::int32_t id, std::uint32_t error, void* user) {
+  const auto closed = of(user).streams_.extract(id);
+  if (!closed) return 0;
+  Exchange& exchange = *closed.mapped().exchange;
+  // A client of gRPC sends this at its deadline, which may have passed before the call was read.
+  if (error == NGHTTP2_CANCEL) exchange.request.cancellation.expire_after({});
+  exchange.cancel();
   return 0;
 }
 

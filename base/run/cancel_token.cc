@@ -17,7 +17,8 @@ void CancelToken::cancel() const {
 }
 
 void CancelToken::expire_after(Nanos timeout) const {
-  if (state_ != nullptr) state_->timeout.store(timeout, std::memory_order_relaxed);
+  if (state_ != nullptr && timeout < state_->timeout.load())
+    state_->timeout.store(timeout, std::memory_order_relaxed);
 }
 
 Result<void> CancelToken::check(Nanos now) const {

@@ -7,7 +7,7 @@
 namespace conclave {
 namespace {
 
-constexpr Nanos logged_from = std::chrono::seconds(1);
+constexpr Nanos long_stall = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -27,7 +27,8 @@ void StallMeter::start(const Clock& clock, Metrics& metrics) {
 Nanos StallMeter::without_stalls(Nanos now) {
   if (clock_ == nullptr) return now;
   const Nanos silence = now - seen_at_;
-  if (silence >= logged_from) {
+  if (silence >= long_stall) {
+    recovered_at_ = now + long_stall;
     log_warn("server", "the main loop stood still for about {} ms; that time counts against no TTL",
              silence / std::chrono::milliseconds(1));
   }
@@ -38,7 +39,12 @@ Nanos StallMeter::without_stalls(Nanos now) {
   }
   stalled_ += std::max(now - std::max(all_ran_until, seen_at_), Nanos::zero());
   seen_at_ = std::max(seen_at_, now);
+  long_stall_from_ = seen_at_ + long_stall;
   return seen_at_ - stalled_;
+}
+
+bool StallMeter::has_just_stalled(Nanos now) const {
+  return now >= long_stall_from_.load() || now < recovered_at_.load();
 }
 
 void StallMeter::wait() {

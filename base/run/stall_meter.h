@@ -38,6 +38,8 @@ class StallMeter final : public boost::asio::execution_context::service {
   /// The time for TTLs: `now` of the boot clock, less all stalls. It never goes back. A stall is
   /// included even if it has ended only just now.
   Nanos without_stalls(Nanos now);
+  /// Whether a stall of a second or more lasts, or has ended within the last second. Any thread.
+  bool has_just_stalled(Nanos now) const;
 
   // For Asio, which creates and owns the meter.
   static inline boost::asio::execution_context::id id;
@@ -60,6 +62,8 @@ class StallMeter final : public boost::asio::execution_context::service {
   std::optional<Timer> timer_;
   Nanos seen_at_{};  ///< When the loop last ran, as far as this object knows.
   Nanos stalled_{};
+  std::atomic<Nanos> long_stall_from_ = Nanos::max();  ///< Unless the loop runs before then.
+  std::atomic<Nanos> recovered_at_{};
   std::deque<Other> others_;
 };
 

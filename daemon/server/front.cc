@@ -149,7 +149,7 @@ Front::Front(Loop* main, std::string name, Server& server, const FrontOptions& o
 Front::~Front() { join(); }
 
 api::LastingHandler Front::forwarded_handler(Loop& loop, Server& server) {
-  return daemon::forwarded_handler(loop, server.replica_,
+  return daemon::forwarded_handler(loop, server.main_, server.replica_,
                                    std::bind_front(&InProcessUpstream::call_until, &upstream_),
                                    server.forwarded_writes_);
 }

@@ -46,7 +46,8 @@ Task<api::Response> InProcessUpstream::call_until(api::Request request,
                                                   std::shared_ptr<api::CallEnd> end) {
   auto wait = std::make_shared<Wait>(front_);
   if (end != nullptr) {
-    request.cancellation = CancelToken(system_clock().boot_now());
+    // The node that has the client's connection has already allowed for the grace period.
+    request.cancellation = CancelToken(system_clock().boot_now() - cancel_grace);
     end->on_abandoned([front = &front_, wait, cancellation = request.cancellation] {
       cancellation.cancel();
       front->post([wait] {

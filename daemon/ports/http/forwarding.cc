@@ -14,6 +14,7 @@
 #include "base/run/run_on.h"
 #include "base/run/sharing/memory_budget.h"
 #include "base/run/sleep.h"
+#include "base/run/stall_meter.h"
 #include "daemon/cluster/members/join_rules.h"
 #include "daemon/core/request/contact.h"
 #include "daemon/ports/http/context.h"
@@ -46,6 +47,7 @@ constexpr Nanos leader_wait_interval = std::chrono::milliseconds(20);
 
 struct Answering {
   Loop& loop;
+  const StallMeter& stalls;
   Replica& replica;
   const AnswerForwarded answer;
   std::atomic<std::size_t>& writes;
@@ -58,6 +60,12 @@ Task<bool> find_leader(Loop* loop, Replica* replica) {
     co_await sleep_for(*loop, leader_wait_interval);
   }
   co_return true;
+}
+
+/// After a stall, the cancellation of a write may be unread in the socket behind it. Several short
+/// sleeps give even a busy loop the iterations to read that far.
+Task<void> await_cancellations(Loop* loop) {
+  for (int i = 0; i < 20; ++i) co_await sleep_for(*loop, std::chrono::milliseconds(5));
 }
 
 /// The node ID in the agent's write header, or the caller's ID if there is no such header.
@@ -95,6 +103,9 @@ Task<Result<api::RpcReply>> answer_call(std::shared_ptr<const Answering> with, a
   const bool may_go_elsewhere = !call.node.empty() && !api::is_read(call.request) && needs_leader;
   const bool is_counted = may_go_elsewhere && !call.request.has_parameter("wait");
   if (is_counted) ++with->writes;
+  if (may_go_elsewhere && route.route_class != api::RouteClass::renewal &&
+      with->stalls.has_just_stalled(system_clock().boot_now()))
+    co_await await_cancellations(&with->loop);
   if (may_go_elsewhere && !co_await find_leader(&with->loop, &with->replica)) {
     if (is_counted) --with->writes;
     co_return fail(ErrorCode::io, Reason::no_leader, std::string(api::no_cluster_leader));
@@ -193,9 +204,10 @@ api::HandlerFunction relayed_while_stalled(api::HandlerFunction here, ServerCont
   };
 }
 
-api::LastingHandler forwarded_handler(Loop& loop, Replica& replica, AnswerForwarded answer,
-                                      std::atomic<std::size_t>& writes) {
-  return [with = std::make_shared<const Answering>(loop, replica, std::move(answer), writes)](
+api::LastingHandler forwarded_handler(Loop& loop, Loop& main, Replica& replica,
+                                      AnswerForwarded answer, std::atomic<std::size_t>& writes) {
+  return [with = std::make_shared<const Answering>(loop, StallMeter::of(main), replica,
+                                                   std::move(answer), writes)](
              const api::RpcPeer& caller, std::string body, std::shared_ptr<api::CallEnd> end) {
     return answer_call(with, caller, std::move(end), std::move(body));
   };

@@ -68,8 +68,9 @@ using AnswerForwarded =
 
 /// Serves requests forwarded by other nodes, on `loop`. A write from an agent waits only a second
 /// for a leader, then fails with ErrorCode::io so that the agent tries another server. `writes`
-/// counts those under way that do not wait for a lock or a task; a stop lets them finish.
-api::LastingHandler forwarded_handler(Loop& loop, Replica& replica, AnswerForwarded answer,
-                                      std::atomic<std::size_t>& writes);
+/// counts those under way that do not wait for a lock or a task; a stop lets them finish. Just
+/// after a stall of `main`, a write waits a tenth of a second for its cancellation.
+api::LastingHandler forwarded_handler(Loop& loop, Loop& main, Replica& replica,
+                                      AnswerForwarded answer, std::atomic<std::size_t>& writes);
 
 }  // namespace conclave::daemon

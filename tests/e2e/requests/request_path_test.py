@@ -3,6 +3,7 @@
 Oracle: "Errors on the other ports" in docs/reference/api/blocking.md.
 """
 
+import contextlib
 import json
 import os
 import pathlib
@@ -19,7 +20,7 @@ from closed_server import CLOSED, MANAGER, UNKNOWN_SECRET
 from cluster import eventually
 from hosts import HostCluster, enter_own_network
 from protocol_clients import PROTOCOLS
-from zookeeper_client import read_to_end
+from zookeeper_client import dial, read_to_end
 
 # ZooKeeper's clients know no error for a busy server, so their requests wait instead.
 WAITS = "waits"
@@ -42,6 +43,19 @@ WRITE_NONE = 'znode "/elsewhere" { policy = "read" }'
 # With these, no request and no session times out while a case keeps a server from its leader.
 PATIENT = {"performance": {"raft_multiplier": 2, "rpc_hold_timeout": "100s"},
            "zookeeper": {"max_session_timeout": "120s"}}
+PAST_GRACE_S = 1.5  # A write is dropped only once it is a second old.
+
+
+@contextlib.contextmanager
+def stalled(node):
+    node.signal(signal.SIGSTOP)
+    threads = pathlib.Path(f"/proc/{node.process.pid}/task")
+    try:
+        eventually(lambda: all("(stopped)" in one.read_text() for one in threads.glob("*/status")),
+                   "the node still runs")
+        yield
+    finally:
+        node.signal(signal.SIGCONT)
 
 
 def metric(server, series):
@@ -222,6 +236,55 @@ class RequestPath(unittest.TestCase):
         self.server.reunite_with(self.others)
         self.finish("ok", calls)
         self.expect("absent", patient, "read", "cancelled")
+
+    def test_a_write_that_was_given_up_during_a_stall_is_dropped(self):
+        self.start(**PATIENT)
+        impatient, patient = self.connect(), self.connect()
+        with stalled(self.server):
+            self.begin(impatient, "write", "cancelled")
+            calls = self.begin(patient, "write", "awaited")
+            time.sleep(PAST_GRACE_S)
+            for client in impatient:
+                client.give_up()
+            time.sleep(PAST_GRACE_S)
+        self.finish("ok", calls)
+        self.expect("ok", patient, "write", "later")
+        self.expect("absent", patient, "read", "cancelled")
+
+    def test_nothing_is_held_for_a_client_that_gave_up_during_a_stall(self):
+        self.start(**PATIENT)
+        server, agent = self.server, self.cluster.add_agent("agent").start()
+        session = server.put("/v1/session/create", {"NodeChecks": []}).json()["ID"]
+        locks = [f"{kind}{waits}" for kind in ("", "ttl=1h", "ttl=1h&owner=a", f"session={session}")
+                 for waits in ("", "&wait=1m")]
+        targets = [*(f"lock/{n}?{query}" for n, query in enumerate(locks)), "kv/written",
+                   f"kv/acquired?acquire={session}", "queue/q/take?lease=1h",
+                   "queue/q/take?lease=1h&wait=1m"]
+        server.put("/v1/queue/q", "task")
+
+        def state():
+            return ([server.get(f"/v1/lock/{n}").text() for n in range(len(locks))],
+                    server.get("/v1/kv/?keys").json(), server.get("/v1/queue/q").json()["Ready"])
+
+        before = state()
+        for asked, stopped in ((server, server), (agent, agent), (agent, server)):
+            eventually(lambda: agent.put("/v1/kv/known").status == 200, "the agent has no server")
+            with stalled(stopped):
+                clients = [dial(asked.address) for _ in targets]
+                for client, target in zip(clients, targets, strict=True):
+                    size = 45_000 if target.startswith("kv") else 0  # It takes several reads.
+                    head = f"PUT /v1/{target} HTTP/1.0\r\nContent-Length: {size}\r\n\r\n"
+                    client.sendall(head.encode() + bytes(size))
+                time.sleep(PAST_GRACE_S)
+                for client in clients:
+                    client.shutdown(socket.SHUT_WR)
+                time.sleep(PAST_GRACE_S)
+            with self.subTest(asked=asked.node, stopped=stopped.node):
+                for client, target in zip(clients, targets, strict=True):
+                    with client:
+                        self.assertNotRegex(read_to_end(client), rb"^\S+ [24]", target)
+                self.cluster.write("known", "later", asked)
+                eventually(lambda: state() == before, "a request has taken effect")
 
     def test_a_cancelled_removal_is_not_sent_to_the_next_leader(self):
         self.start(3, audit={"enabled": True})

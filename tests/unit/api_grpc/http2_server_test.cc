@@ -14,6 +14,7 @@
 
 #include "api/http2/server.h"
 #include "base/core/bytes.h"
+#include "base/run/clock.h"
 #include "base/run/sharing/client_connection.h"
 #include "tests/unit/api_grpc/frames.h"
 
@@ -199,6 +200,9 @@ TEST_F(Http2ServerTest, a_reset_cancels_the_handler_and_drops_its_output) {
   receive(post_headers(1, "/"));
   receive(http2_frame(FrameType::reset, 0, 1, four_bytes(8)));
   EXPECT_TRUE(exchanges.at(0)->is_cancelled);
+  const CancelToken& cancellation = exchanges[0]->request.cancellation;
+  cancellation.expire_after(Nanos::max());  // A handler that starts late sets the call's deadline.
+  EXPECT_FALSE(cancellation.check(system_clock().boot_now()));
   exchanges[0]->respond(200, "text/plain", "late");
   EXPECT_EQ(frames(), "");
 }

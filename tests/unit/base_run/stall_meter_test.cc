@@ -28,6 +28,21 @@ TEST(StallMeter, leaves_out_the_time_in_which_the_loop_stood_still) {
   EXPECT_EQ(meter.without_stalls(clock.now + 1ms), after + 1ms);
 }
 
+TEST(StallMeter, reports_a_long_stall_until_a_second_after_its_end) {
+  SetClock clock;
+  Metrics metrics;
+  Loop loop("test");
+  StallMeter& meter = StallMeter::of(loop);
+  meter.start(clock, metrics);
+  meter.without_stalls(clock.now += 900ms);
+  EXPECT_FALSE(meter.has_just_stalled(clock.now));
+  EXPECT_TRUE(meter.has_just_stalled(clock.now += 5s));  // Another thread has resumed first.
+  for (int i = 0; i <= 10; ++i, clock.now += 100ms) {
+    meter.without_stalls(clock.now);
+    EXPECT_EQ(meter.has_just_stalled(clock.now), i < 10);
+  }
+}
+
 TEST(StallMeter, leaves_out_a_stall_of_another_loop_for_a_limited_time) {
   SetClock clock;
   Metrics metrics;

@@ -157,7 +157,7 @@ struct Server {
     rpc = std::make_unique<api::RpcServer>(
         main, patient_rpc, [name] { return node(name, true); }, nullptr, metrics);
     rpc->add_lasting(api::http_rpc, daemon::forwarded_handler(
-                                        main, replica,
+                                        main, main, replica,
                                         [this](api::Request request, const auto& end) {
                                           return upstream.call_until(std::move(request), end);
                                         },

@@ -160,7 +160,7 @@ class OperatorTest : public ServerTest {
   OperatorTest() : ServerTest() {
     add_server_routes(router_, context_);
     rpc_.handler = forwarded_handler(
-        context().loop, replica_,
+        context().loop, context().loop, replica_,
         [this](api::Request request, const auto&) { return leader_.call(std::move(request)); },
         writes_);
   }

@@ -86,6 +86,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void receive(std::string_view bytes);
   /// The client has sent all. That is still carried out.
   void end_input();
+  /// The client gave up before its input was read. Its writes are dropped, except closeSession.
+  void abandon_input() { is_input_abandoned_ = true; }
   /// Replaces `into`, which has been sent, by what may be sent now. Once the last is taken, the
   /// next call closes the connection.
   void take_output(std::string& into);
@@ -282,6 +284,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool pings_overtake_ = false;  ///< Until the input is empty.
   std::unique_ptr<LongRequest> long_;
   bool has_input_ended_ = false;
+  bool is_input_abandoned_ = false;
   Backlog backlog_;
   std::list<DueReply> due_;
   Output output_;

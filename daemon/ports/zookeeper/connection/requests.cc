@@ -66,6 +66,7 @@ std::optional<std::size_t> Connection::first_denied(const Request& request) {
 void Connection::propose_batch() {
   batch_.propose(client_.credentials, host_.now());
   if (has_input_ended_) batch_.cancellation().cancel();
+  if (is_input_abandoned_) batch_.cancellation().expire_after({});
   send_batch();
 }
 

@@ -95,6 +95,7 @@ void ClientSocket::read() {
   const std::string_view bytes(port_.receive_buffer_.data(), size.value_or(0));
   counted_->note_received(bytes.size());
   if (connection_ == nullptr) return size ? read_first_bytes(bytes) : close();
+  if (transport_.is_abandoned()) connection_->abandon_input();
   if (!size) return connection_->end_input();
   if (!bytes.empty()) connection_->receive(bytes);
   if (connection_->wants_input()) await_input();
