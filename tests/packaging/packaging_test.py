@@ -181,6 +181,8 @@ class ManPage(unittest.TestCase):
 class Program(unittest.TestCase):
     def test_it_does_not_say_where_it_was_built(self):
         content = BINARY.read_bytes()
+        if b"__asan_init" in content:
+            self.skipTest("sanitizers record paths despite -ffile-prefix-map")
         for folder in (ROOT, BINARY.resolve().parent):
             found = re.findall(re.escape(os.fsencode(folder)) + rb"(?:/[\w/.]+|\0)", content)
             self.assertEqual(found[:5], [])
