@@ -26,7 +26,7 @@ Task<void> read(std::shared_ptr<Client> client, bool reads_on) {
 class StreamTest : public ServerTest {
  protected:
   StreamTest() { replica_.apply_now(SetFeatureLevel{supported_feature_level}); }
-  ~StreamTest() override {
+  void TearDown() override {
     for (const auto& client : clients_) client->body->client_gone();
     settle_streams();
   }
