@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(conclave VERSION 0.5.0 LANGUAGES CXX C
+project(conclave VERSION 0.6.0 LANGUAGES CXX C
         DESCRIPTION "Service discovery and distributed locks: a Consul-compatible daemon")
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_SOURCE_DIR}/cmake")

@@ -7,7 +7,7 @@
 
 namespace conclave {
 
-inline constexpr std::string_view conclave_version = "0.5.0";
+inline constexpr std::string_view conclave_version = "0.6.0";
 inline constexpr std::string_view compatible_version = "1.20.0";
 
 }  // namespace conclave

@@ -2,6 +2,6 @@ apiVersion: v2
 name: conclave
 description: Service discovery, keys and locks, with Consul's API
 type: application
-version: 0.5.0
-appVersion: 0.5.0
+version: 0.6.0
+appVersion: 0.6.0
 kubeVersion: ">=1.26.0-0"
