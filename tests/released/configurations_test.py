@@ -5,7 +5,8 @@ import pathlib
 import re
 import unittest
 
-from server_process import ServerProcess, wait_until
+from server_process import ServerProcess
+from waiting import eventually
 
 FILES = sorted(pathlib.Path(__file__).with_name("configurations").glob("*.hcl"))
 
@@ -21,7 +22,7 @@ class Configurations(unittest.TestCase):
         server.arguments += ["-config-file", str(file)]
         server.start()
         for warning in re.findall(r"(?m)^# warns: (.*)$", text):
-            wait_until(lambda warning=warning: warning in server.log())
+            eventually(lambda warning=warning: warning in server.log())
         self.assertEqual(server.run("reload").returncode, 0)
 
     def test_each_starts_with_its_warnings(self):

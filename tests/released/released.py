@@ -34,7 +34,8 @@ import released_etcd as etcd
 import released_level9 as level9
 import released_level10 as level10
 import zookeeper_released as zookeeper
-from server_process import ServerProcess, free_port, wait_until
+from server_process import ServerProcess, free_port
+from waiting import eventually
 
 READS = [
     "/v1/kv/?recurse", "/v1/kv/?keys", "/v1/catalog/services", "/v1/catalog/node/db1",
@@ -194,8 +195,8 @@ def fill_access_control(server):
 
 def begin_to_close(server):
     """Takes the first securing step, which creates the cluster CA, and creates a join token."""
-    wait_until(lambda: server.put(SECURITY, {"Step": "certified"}).status == 200)
-    wait_until(lambda: server.get(SECURITY).json()["Done"])
+    eventually(lambda: server.put(SECURITY, {"Step": "certified"}).status == 200)
+    eventually(lambda: server.get(SECURITY).json()["Done"])
     server.change("POST", f"{SECURITY}/pass", {"Description": "new hosts", "TTL": "99999h"})
 
 
@@ -291,7 +292,7 @@ def mirror_another(server):
         server.change("PUT", "/v1/operator/link", {"Token": token["Token"]})
         server.change("PUT", "/v1/operator/mirror/dc2", {
             "Subjects": ["kv:mirrored/*", "service:consul"], "Token": MANAGER})
-        wait_until(lambda: server.get("/v1/kv/mirrored/a").status == 200)
+        eventually(lambda: server.get("/v1/kv/mirrored/a").status == 200)
 
 
 def fill_all(server):
@@ -409,7 +410,7 @@ def check(archive):
             fence = server.change("PUT", f"{LOCKS}later?ttl=1h").json()
             server.change("PUT", f"/v1/event/fire/later?lock=later&fence={fence}")
             server.change("PUT", "/v1/operator/feature-level")
-            wait_until(lambda: names_nodes(server))
+            eventually(lambda: names_nodes(server))
         snapshots = {"snapshot": pathlib.Path(top, "snapshot.tgz").read_bytes()}
         if backups.BACKUP in expected:
             snapshots["scheduled backups"] = backups.latest_state(pathlib.Path(top))

@@ -6,7 +6,8 @@ import datetime
 import subprocess
 import time
 
-from server_process import binary, wait_until
+from server_process import binary
+from waiting import eventually
 
 BACKUP = "/v1/operator/backup"
 VERIFICATION = "/v1/operator/verification"
@@ -25,7 +26,7 @@ def answer(server, path):
 
 def begin(server, top):
     server.change("PUT", BACKUP, {"Destination": str(top / FOLDER), "ShipInterval": "500ms"})
-    wait_until(lambda: server.get(BACKUP).json()["Last"])
+    eventually(lambda: server.get(BACKUP).json()["Last"])
 
 
 def finish(server):
@@ -36,10 +37,10 @@ def finish(server):
     def is_shipped():
         until = server.get(BACKUP).json()["RestorableUntil"]
         return datetime.datetime.fromisoformat(until).timestamp() > now
-    wait_until(is_shipped)
+    eventually(is_shipped)
     server.change("PUT", BACKUP, {"Destination": "/dev/null/backups", "Retain": 7, "MaxAge": "30d"})
     server.change("PUT", VERIFICATION)
-    wait_until(lambda: server.get(VERIFICATION).json()["PassedAt"])
+    eventually(lambda: server.get(VERIFICATION).json()["PassedAt"])
 
 
 def latest_state(top):

@@ -7,12 +7,10 @@
 """
 
 import os
-import time
 
 from server_process import ServerProcess, free_port
+from waiting import eventually
 
-# About ten times the usual duration.
-CHANGE_DEADLINE_S = 60
 # The first tier has long election timeouts, so that a slow machine does not change the leader.
 RAFT_MULTIPLIER = 5 if os.environ.get("CONCLAVE_TEST_TIER") == "1" else 1
 # With this configuration, a follower that misses a few megabytes needs a snapshot.
@@ -223,8 +221,7 @@ class Cluster:
         eventually(written, f"cannot write {key}", self)
 
     def logs(self):
-        return "\n".join(f"--- {member.node}\n{member.log()[-3000:]}"
-                         for member in self.members + self.agents)
+        return "\n".join(member.logs() for member in self.members + self.agents)
 
 
 def serves(member):
@@ -232,18 +229,3 @@ def serves(member):
         return member.get("/v1/kv/no-such-key?consistent", timeout=10).status == 404
     except OSError:
         return False
-
-
-def eventually(condition, complaint, cluster=None, deadline_s=CHANGE_DEADLINE_S):
-    """Waits until the condition is true and returns its value. Servers may be silent meanwhile."""
-    deadline = time.monotonic() + deadline_s
-    while time.monotonic() < deadline:
-        try:
-            result = condition()
-            if result:
-                return result
-        except OSError:
-            pass
-        time.sleep(0.05)
-    logs = f"\n{cluster.logs()}" if cluster is not None else ""
-    raise AssertionError(f"{complaint} after {deadline_s} s{logs}")

@@ -13,8 +13,9 @@ import pathlib
 import re
 import threading
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from server_process import free_address, free_port
+from waiting import eventually
 
 
 def read_sockets():

@@ -18,10 +18,11 @@ import etcd_wire
 import xds_wire
 import zookeeper_wire
 from closed_server import CLOSED, MANAGER
-from cluster import Cluster, eventually
+from cluster import Cluster
 from etcd_client import Etcd
 from lock_client import LockClient
 from server_process import free_port
+from waiting import eventually
 from zookeeper_client import connect, frame, handshake
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]

@@ -6,7 +6,7 @@ import socket
 import threading
 import time
 
-from server_process import START_DEADLINE_S
+from waiting import DEADLINE_S
 
 
 class LockClient:
@@ -44,7 +44,7 @@ class LockClient:
             self.ended = self.ended or time.monotonic()
             self._answered.set()
 
-    def token(self, timeout=2 * START_DEADLINE_S):
+    def token(self, timeout=2 * DEADLINE_S):
         """Waits for the response and returns the fencing token, or None if refused."""
         assert self._answered.wait(timeout), "the request for a lock is not answered"
         return self.fence

@@ -6,7 +6,8 @@ import subprocess
 import tempfile
 import unittest
 
-from server_process import START_DEADLINE_S, ServerProcess, binary, wait_until
+from server_process import ServerProcess, binary
+from waiting import DEADLINE_S, eventually
 
 
 class ScriptedTest(unittest.TestCase):
@@ -32,7 +33,7 @@ class ScriptedTest(unittest.TestCase):
 
     def end(self, process):
         """Waits for a script and returns its exit code and output."""
-        output = process.communicate(timeout=START_DEADLINE_S)[0]
+        output = process.communicate(timeout=DEADLINE_S)[0]
         return process.returncode, output.strip()
 
     def shell(self, script):
@@ -41,7 +42,7 @@ class ScriptedTest(unittest.TestCase):
     def words_in(self, name):
         """Waits until a script has written to the file, and returns its words."""
         path = self.folder / name
-        wait_until(lambda: path.exists() and path.read_text().strip())
+        eventually(lambda: path.exists() and path.read_text().strip())
         return path.read_text().split()
 
     def assert_answer(self, answer, status, part=""):

@@ -14,15 +14,11 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
-import urllib.error
-import urllib.request
 import zlib
 
+from http_client import request
 from node_process import STOP_DEADLINE_S, NodeProcess
-
-# Deadlines are about ten times the usual duration: a busy machine is not a failure.
-START_DEADLINE_S = 60
+from waiting import eventually
 
 
 def front_threads():
@@ -71,31 +67,6 @@ def peer_flags(ports=None):
     """Flags with free ports, or these, for other nodes and for DNS."""
     server, serf_lan, dns = ports or (free_port(), free_port(), free_port())
     return ["-server-port", str(server), "-serf-lan-port", str(serf_lan), "-dns-port", str(dns)]
-
-
-def wait_until(holds):
-    """Waits until holds() is true, for changes that come soon but at an unknown time."""
-    deadline = time.monotonic() + START_DEADLINE_S
-    while not holds():
-        if time.monotonic() > deadline:
-            raise AssertionError(f"it did not happen within {START_DEADLINE_S} s")
-        time.sleep(0.02)
-
-
-class Answer:
-    """An HTTP answer: status, headers (case-insensitive), body as bytes."""
-
-    def __init__(self, status, headers, body):
-        self.status, self.headers, self.body = status, headers, body
-
-    def json(self):
-        return json.loads(self.body)
-
-    def text(self):
-        return self.body.decode()
-
-    def index(self):
-        return int(self.headers["X-Consul-Index"])
 
 
 class ServerProcess:
@@ -169,36 +140,23 @@ class ServerProcess:
 
     def wait_for_leader(self):
         """Until there is a leader and it knows this server's node, which sessions belong to."""
-        deadline = time.monotonic() + START_DEADLINE_S
-        while time.monotonic() < deadline:
+        def is_registered():
             if self.process.poll() is not None:
                 raise RuntimeError(f"server ended with {self.wait()}:\n{self.log()}")
-            try:
-                answer = self.get(f"/v1/health/node/{self.node}")
-                checks = answer.json() if answer.status == 200 else []
-                if any(check["CheckID"] == "serfHealth" for check in checks):
-                    return
-            except OSError:
-                pass
-            time.sleep(0.02)
-        raise RuntimeError(f"no leader after {START_DEADLINE_S} s:\n{self.log()}")
+            answer = self.get(f"/v1/health/node/{self.node}")
+            checks = answer.json() if answer.status == 200 else []
+            return any(check["CheckID"] == "serfHealth" for check in checks)
+        eventually(is_registered, "no leader", self)
 
     def log(self):
         return self.log_path.read_text(errors="replace") if self.log_path.exists() else ""
 
+    def logs(self):
+        """The end of the log, for the message of a failure."""
+        return f"--- {self.node}\n{self.log()[-3000:]}"
+
     def request(self, method, target, body=None, headers=None, timeout=60):
-        if isinstance(body, (dict, list)):
-            body = json.dumps(body)
-        if isinstance(body, str):
-            body = body.encode()
-        request = urllib.request.Request(
-            f"http://{self.address}{target}", data=body, method=method, headers=headers or {}
-        )
-        try:
-            with urllib.request.urlopen(request, timeout=timeout) as answer:
-                return Answer(answer.status, answer.headers, answer.read())
-        except urllib.error.HTTPError as error:
-            return Answer(error.code, error.headers, error.read())
+        return request(self.address, method, target, body, headers, timeout=timeout)
 
     def parked_queries(self):
         """The number of waiting blocking queries."""

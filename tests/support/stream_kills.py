@@ -4,7 +4,7 @@ import json
 import subprocess
 import time
 
-from cluster import eventually
+from waiting import eventually
 
 
 class StreamKills:

@@ -9,7 +9,7 @@ import signal
 import subprocess
 from typing import Self
 
-from server_process import START_DEADLINE_S
+from waiting import DEADLINE_S
 
 CTRL_C = "\x03"
 CTRL_Z = "\x1a"
@@ -47,7 +47,7 @@ class TerminalShell:
     def expect(self, pattern: str) -> re.Match[str]:
         """Reads the output up to the first match."""
         while not (found := re.search(pattern, self.unread, re.DOTALL)):
-            if not select.select([self.master], [], [], START_DEADLINE_S)[0]:
+            if not select.select([self.master], [], [], DEADLINE_S)[0]:
                 raise AssertionError(f"expected {pattern!r}, but got {self.unread!r}")
             self.unread += os.read(self.master, 4096).decode(errors="replace")
         self.unread = self.unread[found.end():]

@@ -22,8 +22,9 @@ import types
 from concurrent.futures import Future
 
 import zookeeper_wire as wire
-from cluster import Cluster, eventually
+from cluster import Cluster
 from server_process import ServerProcess, free_port
+from waiting import eventually
 
 DEADLINE_S = 60
 VERBATIM = types.SimpleNamespace(expand=lambda path: path, ip="{ip}")

@@ -21,9 +21,10 @@ sys.path[:0] = [str(HERE.parent / part) for part in ("../support", "openapi", "c
 import described
 import openapi
 import zookeeper_wire
-from cluster import Cluster, eventually
+from cluster import Cluster
 from examples import EXAMPLE, Page
 from server_process import ServerProcess, free_port
+from waiting import eventually
 from zookeeper_client import connect
 
 # Encryption key for the servers of operator.md, whose examples remove it.

@@ -15,7 +15,8 @@ import tempfile
 import unittest
 
 from cluster import Cluster
-from server_process import binary, free_port, wait_until
+from server_process import binary, free_port
+from waiting import eventually
 from zookeeper_client import connect
 
 PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs" / "reference/metrics.md"
@@ -76,7 +77,7 @@ def exposed():
 
         with concurrent.futures.ThreadPoolExecutor() as pool:
             pool.submit(agent.put, "/v1/lock/a?ttl=10m&wait=2m")
-            wait_until(is_complete)
+            eventually(is_complete)
             agent.delete(f"/v1/lock/a?fence={fence}")
     return metrics
 

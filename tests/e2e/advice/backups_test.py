@@ -6,9 +6,10 @@ import subprocess
 import unittest
 from collections.abc import Iterator
 
-from cluster import Member, eventually
+from cluster import Member
 from following import AdviceCase, follows, full_run, restart, set_clock
 from state_files import forge_value
+from waiting import eventually
 
 
 def give_own_directory(server: Member, path: pathlib.Path) -> None:

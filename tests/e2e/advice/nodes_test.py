@@ -10,9 +10,9 @@ import subprocess
 import threading
 import unittest
 
-from cluster import eventually
 from following import AdviceCase, configure, follows, full_run, restart
 from server_process import free_port
+from waiting import eventually
 
 CLIENT = "127.0.0.7"
 

@@ -9,10 +9,11 @@ import tarfile
 import unittest
 
 import xds_wire
-from cluster import Member, eventually
+from cluster import Member
 from etcd_client import Etcd, EtcdCluster, code_of, open_etcd_port
 from following import AdviceCase, follows, full_run, restart
 from server_process import free_port
+from waiting import eventually
 from xds_client import AdsClient
 from zookeeper_client import connect, open_zookeeper_port
 

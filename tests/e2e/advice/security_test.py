@@ -7,10 +7,10 @@ import shlex
 import socket
 import unittest
 
-from cluster import eventually
 from following import AdviceCase, follows, full_run, set_clock
 from node_process import NodeProcess
 from server_process import binary, free_port
+from waiting import eventually
 
 
 class Security(AdviceCase):

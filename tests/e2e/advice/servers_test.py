@@ -8,11 +8,12 @@ import signal
 import tarfile
 import unittest
 
-from cluster import Cluster, Member, eventually
+from cluster import Cluster, Member
 from faulty_disk import FOREVER_MS
 from following import AdviceCase, configure, follows, full_run, restart, set_clock
 from node_process import NodeProcess
 from server_process import binary, free_port, peer_flags
+from waiting import eventually
 
 RELEASED = pathlib.Path(__file__).resolve().parents[2] / "released" / "2026-12-18.tar.xz"
 

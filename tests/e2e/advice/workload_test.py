@@ -7,10 +7,11 @@ import threading
 import unittest
 from collections.abc import Callable
 
-from cluster import Member, eventually
+from cluster import Member
 from datacenters import owner_of, read_sockets
 from following import AdviceCase, follows, full_run, restart, set_clock
 from server_process import free_port
+from waiting import eventually
 
 
 class Instance(socketserver.ThreadingTCPServer):

@@ -5,9 +5,10 @@ its own, which can send its probes to a closed port."""
 import socket
 import unittest
 
-from cluster import Cluster, Member, eventually
+from cluster import Cluster, Member
 from owners_test import ServerWithNames
 from services_test import ON, Case, health, problems, register
+from waiting import eventually
 
 
 class MemberWithNames(ServerWithNames, Member):

@@ -16,9 +16,11 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from cluster import Cluster, eventually
-from server_process import Answer, ServerProcess
+from cluster import Cluster
+from http_client import Answer
+from server_process import ServerProcess
 from services_test import MANAGER, ON, Case, health, problems, register
+from waiting import eventually
 
 Json = dict[str, Any]
 SECURED = {"acl": {"enabled": True, "default_policy": "deny", "tokens": dict.fromkeys(

@@ -9,8 +9,9 @@ import tempfile
 import threading
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from server_process import ServerProcess, free_port
+from waiting import eventually
 
 ON = {"agentless": {"services": True, "external_checks": True}}
 MANAGER = "5c1d7e52-0b43-4a96-8f27-3d9e6a1b4c70"

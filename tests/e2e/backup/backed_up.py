@@ -11,10 +11,10 @@ import tempfile
 import time
 import unittest
 
-from cluster import eventually
 from destinations import Directory, use_test_credentials
 from node_process import SANITIZER_WORDS
 from server_process import ServerProcess
+from waiting import eventually
 
 BACKUP = "/v1/operator/backup"
 DEADLINE_S = 180

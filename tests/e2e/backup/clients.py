@@ -9,8 +9,8 @@ import time
 from http.client import HTTPException
 
 import zookeeper_wire as wire
-from cluster import eventually
 from etcd_client import Etcd, EtcdError, prefix
+from waiting import eventually
 from zookeeper_client import ZooKeeper, ZooKeeperError
 
 RULES = """key_prefix "" { policy = "write" } session_prefix "" { policy = "write" }

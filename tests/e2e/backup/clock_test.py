@@ -8,9 +8,9 @@ import tempfile
 import time
 import unittest
 
-from cluster import eventually
 from faulty_hardware import build_faulty_hardware
 from server_process import ServerProcess
+from waiting import eventually
 
 HOUR_S = 3600
 

@@ -18,10 +18,10 @@ import unittest
 import seaweed
 from backed_up import BACKUP, DEADLINE_S, moment, seconds_of, time_text
 from clients import RULES, EtcdClient, HttpClient, ZooKeeperClient, writing
-from cluster import eventually
 from destinations import use_test_credentials
 from etcd_client import open_etcd_port
 from server_process import binary, free_address
+from waiting import eventually
 from zookeeper_client import ZooKeeperCluster
 
 PAGE = (pathlib.Path(__file__).resolve().parents[3] / "docs" / "operate/backups.md").read_text()

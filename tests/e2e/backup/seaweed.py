@@ -10,9 +10,9 @@ import shutil
 import subprocess
 import tempfile
 
-from cluster import eventually
 from destinations import ACCESS_KEY_ID, BUCKET, REGION, SECRET_ACCESS_KEY
 from server_process import free_port
+from waiting import eventually
 
 INSTALLED = pathlib.Path(__file__).resolve().parents[3] / "build" / "seaweedfs" / "bin" / "weed"
 PROGRAM = pathlib.Path(os.environ.get("CONCLAVE_SEAWEEDFS", INSTALLED))

@@ -12,10 +12,10 @@ import time
 import unittest
 
 from backed_up import BACKUP, DEADLINE_S, make_key, seconds_of
-from cluster import eventually
 from datacenters import Datacenter, Datacenters
 from destinations import MockS3, use_test_credentials
 from server_process import binary, free_address
+from waiting import eventually
 from zookeeper_client import connect, open_zookeeper_port
 
 PAGE = (pathlib.Path(__file__).resolve().parents[3] / "docs" / "operate/recovery.md").read_text()

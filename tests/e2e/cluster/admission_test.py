@@ -6,7 +6,8 @@ Oracle: Consul's documentation of limits.request_limits; the rest is specific to
 import itertools
 import unittest
 
-from server_process import ServerProcess, wait_until
+from server_process import ServerProcess
+from waiting import eventually
 
 
 class Admission(unittest.TestCase):
@@ -57,7 +58,7 @@ class Admission(unittest.TestCase):
         self.assertEqual(server.put("/v1/kv/small/0", "y").status, 200)
         self.assertEqual(server.put("/v1/kv/large/0", "y").status, 200)
         self.assertEqual(server.delete("/v1/kv/small/0").status, 200)
-        wait_until(lambda: server.put("/v1/kv/small/3", "x").status == 200)
+        eventually(lambda: server.put("/v1/kv/small/3", "x").status == 200)
 
     def test_token_quota_covers_all_keys_the_token_may_write(self):
         accessor = "b3b7a6f2-2b1c-4f0e-8d57-0f6a3e0f9d11"
@@ -71,7 +72,7 @@ class Admission(unittest.TestCase):
         def put(key, token):
             return server.put(f"/v1/kv/{key}", "x", headers={"X-Consul-Token": token})
 
-        wait_until(lambda: server.put("/v1/acl/policy", {
+        eventually(lambda: server.put("/v1/acl/policy", {
             "Name": "a", "Rules": 'key_prefix "a/" { policy = "write" }'}).status == 200)
         made = server.put("/v1/acl/token", {"AccessorID": accessor, "SecretID": writer,
                                             "Policies": [{"Name": "a"}]})
@@ -80,7 +81,7 @@ class Admission(unittest.TestCase):
             self.assertEqual(put(key, manager).status, 200)
         # Writes by other tokens also count, within a second.
         numbers = itertools.count()
-        wait_until(lambda: put(f"a/{next(numbers)}", writer).status == 500)
+        eventually(lambda: put(f"a/{next(numbers)}", writer).status == 500)
         self.assertIn("quota exceeded for this token", put("a/new", writer).text())
         self.assertEqual(put("a/x", writer).status, 200)
         self.assertEqual(put("a/new", manager).status, 200)

@@ -6,8 +6,9 @@ Oracle: Consul's documentation of acl.tokens, acl.down_policy and the agent's en
 
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from dns_tools import dig
+from waiting import eventually
 
 MANAGER = "c0ffee00-1111-4222-8333-444444444444"  # test-only secret
 RECOVERY = "c0ffee00-5555-4666-8777-888888888888"

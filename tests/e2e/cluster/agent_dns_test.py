@@ -10,10 +10,10 @@ import time
 import unittest
 
 import dns_test
-from cluster import Cluster, eventually
+from cluster import Cluster
 from dns_test import register
 from dns_tools import dig, drill
-from server_process import wait_until
+from waiting import eventually
 
 FAST = {"performance": {"raft_multiplier": 1, "node_lease_ttl": "6s", "rebalance_interval": "600s"}}
 
@@ -34,7 +34,7 @@ class NamesOfAnAgent(dns_test.Names):
     def becomes(self, holds):
         """Waits until the agent has heard of it."""
         began = time.monotonic()
-        wait_until(holds)
+        eventually(holds)
         print(f"seen after {(time.monotonic() - began) * 1000:.0f} ms")
 
 

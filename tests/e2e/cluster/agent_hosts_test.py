@@ -4,9 +4,9 @@ import concurrent.futures
 import time
 import unittest
 
-from cluster import eventually
 from dns_tools import dig
 from hosts import HostCluster, enter_own_network
+from waiting import eventually
 
 # The usual leases: 13 s.
 CONFIG = {"performance": {"raft_multiplier": 1}}

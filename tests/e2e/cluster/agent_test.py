@@ -10,8 +10,9 @@ import threading
 import time
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from dns_tools import dig
+from waiting import eventually
 
 FAST = {"performance": {"raft_multiplier": 1, "node_lease_ttl": "6s", "rebalance_interval": "2s"}}
 WEB = {"ID": "web-1", "Name": "web", "Port": 80, "Check": {"TTL": "10m"}}

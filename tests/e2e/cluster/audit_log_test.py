@@ -9,8 +9,9 @@ import pathlib
 import threading
 import unittest
 
-from cluster import Cluster, eventually
-from server_process import ServerProcess, wait_until
+from cluster import Cluster
+from server_process import ServerProcess
+from waiting import eventually
 
 MANAGER = "c0ffee00-1111-4222-8333-444444444444"  # test-only secret
 WRONG = "bad00bad-1111-4222-8333-444444444444"  # matches no token
@@ -72,7 +73,7 @@ class AuditLog(unittest.TestCase):
     def serve(self, config):
         server = ServerProcess(config).start(wait=False)
         self.addCleanup(server.close)
-        wait_until(lambda: self.manages(server))
+        eventually(lambda: self.manages(server))
         return server
 
     @staticmethod
@@ -83,7 +84,7 @@ class AuditLog(unittest.TestCase):
             return False
 
     def only_line(self, server, method, endpoint):
-        wait_until(lambda: lines_of(server, method, endpoint))
+        eventually(lambda: lines_of(server, method, endpoint))
         found = lines_of(server, method, endpoint)
         self.assertEqual(len(found), 1, found)
         return found[0]
@@ -165,7 +166,7 @@ class AuditLog(unittest.TestCase):
         collector.status = 500
         session = server.put("/v1/session/create", {"TTL": "60s"}, **by(MANAGER))
         self.assertEqual(session.status, 200)  # The sink failure has not been detected yet.
-        wait_until(lambda: server.put("/v1/kv/a", "c", **by(MANAGER)).status == 503)
+        eventually(lambda: server.put("/v1/kv/a", "c", **by(MANAGER)).status == 503)
         refused = server.put("/v1/kv/a", "c", **by(MANAGER))
         self.assertIn('the audit log "far" cannot be written: ', refused.text())
         self.assertEqual(server.get("/v1/kv/a?raw", **by(MANAGER)).text(), "b")
@@ -173,7 +174,7 @@ class AuditLog(unittest.TestCase):
         self.assertEqual(renewed.status, 200)
 
         collector.status = 204
-        wait_until(lambda: server.put("/v1/kv/a", "d", **by(MANAGER)).status == 200)
+        eventually(lambda: server.put("/v1/kv/a", "d", **by(MANAGER)).status == 200)
         self.assertIn('"endpoint":"/v1/session/create"', collector.text)
 
 

@@ -10,8 +10,9 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from server_process import free_port
+from waiting import eventually
 
 STEPS = ["open", "certified", "encrypted", "enclosed", "known", "closed"]
 # For a longer run, set CONCLAVE_CERTIFICATE_TTL_S=60.

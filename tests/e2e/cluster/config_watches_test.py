@@ -9,7 +9,8 @@ import tempfile
 import threading
 import unittest
 
-from server_process import ServerProcess, wait_until
+from server_process import ServerProcess
+from waiting import eventually
 
 
 class Receiver(http.server.BaseHTTPRequestHandler):
@@ -42,7 +43,7 @@ class ConfigWatches(unittest.TestCase):
 
     def wait(self, holds):
         try:
-            wait_until(holds)
+            eventually(holds)
         except AssertionError as late:
             raise AssertionError(f"{late}\n{self.server.log()[-6000:]}") from late
 

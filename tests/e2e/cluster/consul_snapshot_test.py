@@ -8,8 +8,9 @@ import pathlib
 import unittest
 
 import msgpack
-from server_process import ServerProcess, wait_until
+from server_process import ServerProcess
 from snapshot_archives import archive_with_sums, files_of
+from waiting import eventually
 
 SAMPLE = pathlib.Path(__file__).parent / "consul-1.12.5"
 STATE = (SAMPLE / "state.snap").read_bytes()
@@ -83,7 +84,7 @@ class ConsulSnapshot(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.server = ServerProcess(CLOSED).start()
-        wait_until(lambda: cls.server.get("/v1/acl/token/self").status == 200)
+        eventually(lambda: cls.server.get("/v1/acl/token/self").status == 200)
         cls.addClassCleanup(cls.server.close)
         cls.file = str(pathlib.Path(cls.server.data_dir).parent / "for-consul.snap")
         cls.restored = cls.server.run("snapshot", "restore", str(SAMPLE / "state.snap"))
@@ -139,7 +140,7 @@ class ConsulSnapshot(unittest.TestCase):
             open_server.kill()
             open_server.config = CLOSED
             open_server.start()
-            wait_until(lambda: as_reader(open_server, "/v1/kv/app/config").status == 200)
+            eventually(lambda: as_reader(open_server, "/v1/kv/app/config").status == 200)
             self.assertEqual(as_reader(open_server, "/v1/kv/many/0299").status, 403)
 
     def test_tokens_survive_native_snapshots(self):

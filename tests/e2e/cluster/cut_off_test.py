@@ -7,9 +7,9 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import eventually
 from hosts import HostCluster, enter_own_network
 from server_process import ServerProcess
+from waiting import eventually
 
 
 class LeaderCutOff(unittest.TestCase):

@@ -14,7 +14,8 @@ import unittest
 
 from cluster import Cluster
 from dns_tools import OtherServer, dig, drill, missing_tools
-from server_process import ServerProcess, wait_until
+from server_process import ServerProcess
+from waiting import eventually
 
 if missing_tools("dig", "drill"):
     sys.exit(f"missing: {missing_tools('dig', 'drill')} (scripts/deps ci)")
@@ -153,7 +154,7 @@ class Names(unittest.TestCase):
         self.server.put("/v1/catalog/deregister", {"Node": "mover"})
         self.becomes(lambda: self.dig("moving.service.consul").status == "NXDOMAIN")
         register(self.server, "mover", "10.3.1.1", {"Service": "moving", "Port": 1})
-        wait_until(lambda: self.dig("moving.service.consul").addresses() == ["10.3.1.1"])
+        eventually(lambda: self.dig("moving.service.consul").addresses() == ["10.3.1.1"])
 
     def test_health_decides(self):
         register(self.server, "sick", "10.4.0.1", {"Service": "frail", "Port": 1}, "warning")
@@ -228,7 +229,7 @@ class Configured(unittest.TestCase):
         soa = self.dig("no.node.consul").authority[0]
         self.assertEqual((soa[1], soa[7], soa[10]), ("3", "11", "3"))
         self.reload(dns_config={"udp_answer_limit": 2, "only_passing": True})
-        wait_until(lambda: len(self.dig("web.service.consul").answer) == 2)
+        eventually(lambda: len(self.dig("web.service.consul").answer) == 2)
         self.assertEqual(self.dig("web.service.shop.test").status, "REFUSED")
         register(self.server, "n1", "10.0.0.1", {"Service": "web", "Port": 80}, "warning")
         register(self.server, "n2", "10.0.0.2", {"Service": "web", "Port": 80}, "warning")
@@ -298,7 +299,7 @@ class WithoutALeader(unittest.TestCase):
             register(leader, "n1", "10.0.0.1", {"Service": "web", "Port": 80})
             members = cluster.members
             for member in members:
-                wait_until(lambda member=member: dig(
+                eventually(lambda member=member: dig(
                     member.ports["dns"], "web.service.consul").addresses() == ["10.0.0.1"])
             last = next(member for member in members if member is not leader)
             for member in members:

@@ -9,7 +9,8 @@ import pathlib
 import re
 import unittest
 
-from server_process import START_DEADLINE_S, ServerProcess
+from server_process import ServerProcess
+from waiting import DEADLINE_S
 
 DOCUMENT = pathlib.Path(__file__).resolve().parents[3] / "docs" / "reference/compatibility.md"
 OLD_KEY = base64.b64encode(b"o" * 16).decode()
@@ -269,7 +270,7 @@ class Endpoints(unittest.TestCase):
         self.assertEqual(stale, [])
 
     def test_metrics_are_streamed_line_by_line(self):
-        connection = http.client.HTTPConnection(self.server.address, timeout=START_DEADLINE_S)
+        connection = http.client.HTTPConnection(self.server.address, timeout=DEADLINE_S)
         self.addCleanup(connection.close)
         connection.request("GET", "/v1/agent/metrics/stream")
         answer = connection.getresponse()

@@ -8,7 +8,8 @@ import unittest
 import uuid
 
 from closed_server import MANAGER, ClosedServer
-from server_process import ServerProcess, binary, free_port, wait_until
+from server_process import ServerProcess, binary, free_port
+from waiting import eventually
 
 RELEASED = pathlib.Path(__file__).resolve().parents[2] / "released"
 
@@ -60,7 +61,7 @@ class Certificates(WithFiles):
         self.addCleanup(server.close)
         server.http_port = -1
         server.start(wait=False)
-        wait_until(watched.exists)
+        eventually(watched.exists)
         for extension, is_accepted in (("nsCertType=server", True),
                                        ("keyUsage=keyEncipherment", True),
                                        ("extendedKeyUsage=anyExtendedKeyUsage", True),
@@ -121,7 +122,7 @@ class Requests(WithFiles):
         for encoding in ("utf-16", "utf-16-le"):
             rules = self.file("rules.hcl", 'key "a" { policy = "read" }'.encode(encoding))
             words = ("acl", "policy", "create", "-token=root", "-name=a", f"-rules=@{rules}")
-            wait_until(lambda words=words: "the text is UTF-16" in server.run(*words).stderr)
+            eventually(lambda words=words: "the text is UTF-16" in server.run(*words).stderr)
 
     def test_browsers_proxies_and_guards(self):
         server = self.enterContext(ServerProcess({"http_config": {"host_names": ["example.com"]}}))
@@ -166,7 +167,7 @@ class Requests(WithFiles):
             server.put("/v1/agent/check/register", {
                 "Name": name, "HTTP": f"http://me:secret@{address}/v1/status/leader",
                 "Interval": "1s"})
-            wait_until(lambda name=name: server.get("/v1/agent/checks").json()[name]["Output"])
+            eventually(lambda name=name: server.get("/v1/agent/checks").json()[name]["Output"])
             self.assertIn("me:***@", server.get("/v1/agent/checks").json()[name]["Output"])
 
 
@@ -226,7 +227,7 @@ class FeatureLevel(WithFiles):
         self.assertIn("feature-level -raise", run("doctor"))
         self.assertIn("Level = 10\n", run("operator", "feature-level", "-raise"))
         self.assertRegex(run("operator", "autopilot", "state"), "Feature Level: +10")
-        wait_until(lambda: "conclave_feature_level 10" in server.get("/metrics").text())
+        eventually(lambda: "conclave_feature_level 10" in server.get("/metrics").text())
 
     def start_on(self, archive):
         with tarfile.open(RELEASED / f"{archive}.tar.xz") as files:

@@ -3,8 +3,9 @@
 import os
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from fleet import SERVER_CONFIG, Alarms, Fleet
+from waiting import eventually
 
 PROGRAM = os.environ["CONCLAVE_FLEET"]
 AGENTS, WATCHERS, SERVICES, INSTANCES = 12, 10, 4, 6

@@ -6,7 +6,7 @@ import os
 import unittest
 
 from scripted import ScriptedTest
-from server_process import wait_until
+from waiting import eventually
 
 
 class HistoryPurge(ScriptedTest):
@@ -41,7 +41,7 @@ class HistoryPurge(ScriptedTest):
         self.server.put("/v1/operator/history", {"WithoutValues": ["secret/"]})
         self.assertEqual((secret(), other()), (0, 4))
         self.server.put("/v1/operator/history", {"Age": "1s"})
-        wait_until(lambda: other() == 0)
+        eventually(lambda: other() == 0)
 
     def test_an_age_that_was_meant_in_seconds_is_refused(self):
         path = "/v1/operator/history"
@@ -67,7 +67,7 @@ class HistoryPurge(ScriptedTest):
         self.server.put("/v1/operator/history", {"Bytes": 1 << 30})
         before = self.revision()
         for _ in range(200):  # Half as much again as the quota.
-            wait_until(lambda: self.server.put("/v1/kv/one", os.urandom(500_000)).status == 200)
+            eventually(lambda: self.server.put("/v1/kv/one", os.urandom(500_000)).status == 200)
         self.assertEqual(self.server.get(f"/v1/kv/one?at={int(before) + 50}").status, 410)
 
     def test_undo_leaves_the_keys_of_sessions_alone(self):

@@ -3,7 +3,8 @@ prefix."""
 
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
+from waiting import eventually
 
 
 class History(unittest.TestCase):

@@ -14,7 +14,8 @@ import stat
 import tempfile
 import unittest
 
-from server_process import ServerProcess, wait_until
+from server_process import ServerProcess
+from waiting import eventually
 
 # Consul's default of limits.http_max_conns_per_client.
 CONNECTIONS_MAX = 200
@@ -119,7 +120,7 @@ class Words(unittest.TestCase):
     def test_banner_and_log_lines(self):
         server = ServerProcess({"ae_interval": "1m"}).start()
         self.addCleanup(server.close)
-        wait_until(lambda: "Synced node info" in server.log())
+        eventually(lambda: "Synced node info" in server.log())
         log = server.log()
         lines = ("==> Starting Consul agent...", "==> Consul agent running!",
                  "==> Log data will now stream in as it occurs:")

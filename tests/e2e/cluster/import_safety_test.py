@@ -10,7 +10,8 @@ import threading
 import unittest
 
 from closed_server import MANAGER, ClosedServer
-from server_process import ServerProcess, binary, wait_until
+from server_process import ServerProcess, binary
+from waiting import eventually
 
 SEES_ALL = " ".join(f'{kind}_prefix "" {{ policy = "read" }}'
                     for kind in ("key", "node", "service", "query"))
@@ -127,7 +128,7 @@ class ImportSafety(unittest.TestCase):
         self.put([f"app/{n}" for n in range(50)], b"2")
         self.follow(f"-from-token={MANAGER}", "-allow-mass-deletion", self.old.address)
         self.old.delete("/v1/kv/app/?recurse")
-        wait_until(lambda: self.copied() == 0)
+        eventually(lambda: self.copied() == 0)
 
     def test_large_values_dots_and_the_token_of_a_query(self):
         self.put(["big/a"], b"x" * 190_000)

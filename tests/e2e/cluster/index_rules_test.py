@@ -11,7 +11,8 @@ import threading
 import unittest
 import uuid
 
-from server_process import ServerProcess, wait_until
+from server_process import ServerProcess
+from waiting import eventually
 
 WAIT = "10m"
 
@@ -26,7 +27,7 @@ class Waiter(threading.Thread):
         self.answer = None
         before = server.parked_queries()
         self.start()
-        wait_until(lambda: server.parked_queries() > before)
+        eventually(lambda: server.parked_queries() > before)
 
     def run(self):
         self.answer = self.server.get(self.target, timeout=120)

@@ -12,7 +12,7 @@ import unittest.mock
 import urllib.parse
 
 from logins_test import Key, Logins
-from server_process import wait_until
+from waiting import eventually
 
 
 class Tunnel(http.server.BaseHTTPRequestHandler):
@@ -67,7 +67,7 @@ class Issuers(Logins):
         unknown = Key(self.certs.directory, "unknown").sign(sub="a")
         self.assertIn("returned status 503", self.log_in("ci", unknown).text())
         self.assertEqual(self.log_in("ci", self.key.sign(sub="a")).status, 200)
-        wait_until(lambda: "returned status 503: {}" in self.server.log())
+        eventually(lambda: "returned status 503: {}" in self.server.log())
 
     def test_only_a_token_that_may_write_an_auth_method_makes_the_server_call_its_url(self):
         self.start()

@@ -15,7 +15,8 @@ import re
 import threading
 import unittest
 
-from server_process import ServerProcess, wait_until
+from server_process import ServerProcess
+from waiting import eventually
 
 KEYS = int(os.environ.get("CONCLAVE_LIST_KEYS", "100000"))
 OPERATIONS = 64
@@ -80,7 +81,7 @@ class LargeLists(unittest.TestCase):
             answers.append(self.server.get(target, timeout=600, **kwargs))
             return answers[-1].status != 503
 
-        wait_until(is_answered)
+        eventually(is_answered)
         return answers[-1]
 
     def check_growth(self, target):

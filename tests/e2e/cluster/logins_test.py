@@ -14,8 +14,9 @@ import unittest
 import urllib.parse
 import urllib.request
 
-from server_process import ServerProcess, binary, free_port, wait_until
+from server_process import ServerProcess, binary, free_port
 from tls_test import CertFiles
+from waiting import eventually
 
 MANAGER = "11111111-2222-4333-8444-555555555555"
 
@@ -105,7 +106,7 @@ class Logins(unittest.TestCase):
         self.addCleanup(self.server.close)
         # start() normally waits for the node to be listed, which needs a token here.
         self.server.start(wait=False)
-        wait_until(self.is_ready)
+        eventually(self.is_ready)
 
     def start_with_one_cache(self, **config):
         """For tests that count fetches: each front thread caches an issuer's keys itself."""
@@ -167,7 +168,7 @@ class Tokens(Logins):
         untrusted = second.sign(**claims)
         self.assertIn("no known key", self.log_in("ci", untrusted).text())
         self.issue(self.key, second)
-        wait_until(lambda: self.log_in("ci", untrusted).status == 200)
+        eventually(lambda: self.log_in("ci", untrusted).status == 200)
 
     def test_keys_may_come_from_a_separate_jwks_url(self):
         self.issue(self.key)

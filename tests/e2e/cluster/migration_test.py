@@ -8,7 +8,8 @@ import subprocess
 import unittest
 
 from cluster import Cluster
-from server_process import binary, wait_until
+from server_process import binary
+from waiting import eventually
 
 
 class Migration(unittest.TestCase):
@@ -33,7 +34,7 @@ class Migration(unittest.TestCase):
         agent = self.old_cluster.add_agent("host-1", web)
         agent.start(wait=False)
         agent.wait_until_listed()
-        wait_until(lambda: self.old.get("/v1/catalog/service/web").json())
+        eventually(lambda: self.old.get("/v1/catalog/service/web").json())
         self.old.put("/v1/kv/app/config", "1")
 
         # 2. State.
@@ -50,7 +51,7 @@ class Migration(unittest.TestCase):
         self.addCleanup(importer.kill)
         self.assertIn("in sync with http://", importer.stdout.readline())
         self.old.put("/v1/kv/app/config", "2")
-        wait_until(lambda: self.new.get("/v1/kv/app/config?raw").body == b"2")
+        eventually(lambda: self.new.get("/v1/kv/app/config?raw").body == b"2")
         once = self.new.run("import", "-once", f"http://{self.old.address}")
         self.assertEqual(once.returncode, 2, once.stderr)
         self.assertIn("node host-1: its agent has not joined the new cluster yet\n", once.stdout)
@@ -61,7 +62,7 @@ class Migration(unittest.TestCase):
         os.makedirs(moved.data_dir)
         shutil.copy(pathlib.Path(agent.data_dir, "node-id"), moved.data_dir)
         moved.start(wait=False)
-        wait_until(lambda: self.instances("web") == [("host-1", 81)])
+        eventually(lambda: self.instances("web") == [("host-1", 81)])
 
         # 5. The snapshot also brought the old server's own node.
         once = self.new.run("import", "-once", f"http://{self.old.address}")

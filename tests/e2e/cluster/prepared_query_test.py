@@ -6,8 +6,9 @@ TestAPI_CoordinateUpdate.
 
 import unittest
 
-from cluster import Cluster, eventually
-from server_process import ServerProcess, wait_until
+from cluster import Cluster
+from server_process import ServerProcess
+from waiting import eventually
 
 
 def create(server, body):
@@ -94,7 +95,7 @@ class OneServer(unittest.TestCase):
             sent = self.server.put("/v1/coordinate/update",
                                    {"Node": node, "Segment": "", "Coord": coordinate(x)})
             self.assertEqual((sent.status, sent.body), (200, b""))
-        wait_until(lambda: len(self.server.get("/v1/coordinate/nodes").json()) == 3)
+        eventually(lambda: len(self.server.get("/v1/coordinate/nodes").json()) == 3)
         shown = self.server.get("/v1/coordinate/node/far").json()
         self.assertEqual(shown, [{"Node": "far", "Segment": "", "Coord": coordinate(1)}])
         create(self.server, {"Name": "q", "Service": {"Service": "web", "Near": "near"}})

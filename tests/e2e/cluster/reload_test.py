@@ -15,7 +15,8 @@ import time
 import unittest
 import unittest.mock
 
-from server_process import ServerProcess, free_port, wait_until
+from server_process import ServerProcess, free_port
+from waiting import eventually
 
 
 class Reload(unittest.TestCase):
@@ -58,7 +59,7 @@ class Reload(unittest.TestCase):
                             "block_endpoints": ["/v1/catalog"]},
             "limits": {"http_max_conns_per_client": 10, "kv_max_value_size": 4}})
         self.assertEqual(self.server.run("reload").returncode, 0)
-        wait_until(lambda: self.server.get("/v1/status/leader").headers["X-Shop"] == "blue")
+        eventually(lambda: self.server.get("/v1/status/leader").headers["X-Shop"] == "blue")
         self.assertEqual(self.server.get("/v1/catalog/nodes").status, 403)
         self.assertEqual(self.server.put("/v1/kv/a", "12345").status, 413)
         sockets = [socket.create_connection(("127.0.0.1", self.server.http_port), timeout=30)
@@ -74,11 +75,11 @@ class Reload(unittest.TestCase):
         def refused():
             done = self.server.run("reload")
             return done.returncode == 1 and "allow_write_http_from" in done.stderr
-        wait_until(refused)
-        wait_until(lambda: self.server.get("/v1/status/leader").headers["X-Shop"] == "blue")
+        eventually(refused)
+        eventually(lambda: self.server.get("/v1/status/leader").headers["X-Shop"] == "blue")
         (self.directory / "http.json").unlink()
-        wait_until(lambda: self.server.run("reload").returncode == 0)
-        wait_until(lambda: self.server.get("/v1/status/leader").headers["X-Shop"] is None)
+        eventually(lambda: self.server.run("reload").returncode == 0)
+        eventually(lambda: self.server.get("/v1/status/leader").headers["X-Shop"] is None)
 
     def test_of_reloads_that_come_together_the_last_one_counts(self):
         threads = []

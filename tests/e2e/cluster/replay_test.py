@@ -9,7 +9,8 @@ import os
 import random
 import unittest
 
-from server_process import ServerProcess, wait_until
+from server_process import ServerProcess
+from waiting import eventually
 
 SEEDS = int(os.environ.get("CONCLAVE_REPLAY_SEEDS", "2"))
 ROUNDS = 40
@@ -141,7 +142,7 @@ class Replay(unittest.TestCase):
     def begin(self):
         self.server.put("/v1/acl/policy", {"Name": "some", "Rules": RULES})
         self.server.put("/v1/acl/token", {"SecretID": READER, "Policies": [{"Name": "some"}]})
-        wait_until(lambda: self.server.get(f"{TREE}&at=-0s").status != 410)
+        eventually(lambda: self.server.get(f"{TREE}&at=-0s").status != 410)
 
     def ask(self, target, token):
         return self.server.get(f"{target}&token={token}")

@@ -15,7 +15,8 @@ import threading
 import unittest
 
 from cluster import Cluster
-from server_process import ServerProcess, wait_until
+from server_process import ServerProcess
+from waiting import eventually
 
 SERVICES = 3
 READS = 60           # Minimum number of reads of each kind.
@@ -115,7 +116,7 @@ class ResponseCache(unittest.TestCase):
             try:
                 for _ in range(2):
                     before = clients.read.copy()
-                    wait_until(lambda since=before: all(
+                    eventually(lambda since=before: all(
                         clients.read[mode] >= since[mode] + READS for mode in MODES))
                     cluster.leader().request("POST", "/v1/operator/raft/transfer-leader")
                     cluster.wait_for_leader()

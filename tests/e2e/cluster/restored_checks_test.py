@@ -5,8 +5,8 @@ import socket
 import threading
 import unittest
 
-from cluster import eventually
 from server_process import ServerProcess
+from waiting import eventually
 
 
 class Service(http.server.BaseHTTPRequestHandler):

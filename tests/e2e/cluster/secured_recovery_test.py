@@ -10,9 +10,10 @@ import tempfile
 import unittest
 import urllib.request
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from dns_tools import dig
 from server_process import binary, free_address
+from waiting import eventually
 
 WEB = {"Name": "web", "Check": {"CheckID": "ttl", "TTL": "1h", "Status": "passing"}}
 CONFIG = {"leave_on_terminate": False, "performance": {"node_lease_ttl": "5s"}}

@@ -12,7 +12,8 @@ import time
 import unittest
 
 from capture import Capture
-from cluster import Cluster, eventually
+from cluster import Cluster
+from waiting import eventually
 
 # Each node has its own address, because all use the same HTTPS port.
 SERVERS, AGENTS = 3, 2

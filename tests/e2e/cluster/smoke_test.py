@@ -10,7 +10,8 @@ import threading
 import unittest
 import urllib.parse
 
-from server_process import ServerProcess, binary, wait_until
+from server_process import ServerProcess, binary
+from waiting import eventually
 
 
 class Smoke(unittest.TestCase):
@@ -121,7 +122,7 @@ class Smoke(unittest.TestCase):
         self.assertIn("connection refused", lost.stderr)
 
     def test_the_log_has_the_lines_that_scripts_look_for(self):
-        wait_until(lambda: "Synced node info" in self.server.log())
+        eventually(lambda: "Synced node info" in self.server.log())
         log = self.server.log()
         for line in ("Consul agent running!", "cluster leadership acquired", "New leader elected",
                      "Synced node info"):

@@ -13,8 +13,9 @@ import threading
 import unittest
 import urllib.parse
 
-from cluster import CHANGE_DEADLINE_S, Cluster, eventually
+from cluster import Cluster
 from stream_kills import StreamKills
+from waiting import DEADLINE_S, eventually
 
 KILLS = 3
 WRITES_PER_KILL = 150
@@ -47,7 +48,7 @@ class Watcher(threading.Thread):
             return
         after = {} if self.place is None else {"after": self.place}
         query = urllib.parse.urlencode({**self.parameters, **after}, doseq=True)
-        connection = http.client.HTTPConnection(member.address, timeout=CHANGE_DEADLINE_S)
+        connection = http.client.HTTPConnection(member.address, timeout=DEADLINE_S)
         try:
             connection.request("GET", f"/v1/stream?{query}")
             answer = connection.getresponse()
@@ -108,7 +109,7 @@ class Stream(unittest.TestCase):
         for follower in [*followers, some, newest]:
             follower.start()
         for follower in [*followers, some, newest]:
-            self.assertTrue(follower.has_begun.wait(CHANGE_DEADLINE_S), follower.complaint)
+            self.assertTrue(follower.has_begun.wait(DEADLINE_S), follower.complaint)
         number = 0
         for _ in range(KILLS):
             end = number + WRITES_PER_KILL
@@ -124,7 +125,7 @@ class Stream(unittest.TestCase):
 
         expected = [(f"app/{n % 7}", str(n)) for n in range(number)] + [("end", "")]
         for follower in [*followers, some, newest]:
-            follower.join(CHANGE_DEADLINE_S)
+            follower.join(DEADLINE_S)
             self.assertIsNone(follower.complaint)
             self.assertFalse(follower.is_alive(), "an end was not seen")
         for follower in followers:

@@ -6,9 +6,10 @@ import threading
 import unittest
 import urllib.request
 
-from cluster import Cluster, eventually
-from server_process import ServerProcess, free_port, wait_until
+from cluster import Cluster
+from server_process import ServerProcess, free_port
 from tls_test import CertFiles
+from waiting import eventually
 
 MANAGER = "c0ffee00-1111-4222-8333-444444444444"  # test-only secret
 BY_MANAGER = {"headers": {"X-Consul-Token": MANAGER}}
@@ -35,7 +36,7 @@ class OneServer(unittest.TestCase):
         for policy in ("allow", "deny"):
             waiting = threading.Thread(target=wait)
             waiting.start()
-            wait_until(lambda: server.parked_queries() == 1)
+            eventually(lambda: server.parked_queries() == 1)
             done = self.reload({"acl": {"enabled": True, "default_policy": policy}})
             self.assertEqual(done.returncode, 0, done.stderr)
             waiting.join()
@@ -43,12 +44,12 @@ class OneServer(unittest.TestCase):
             self.assertEqual(answers[-1].index(), index)
             if policy == "allow":
                 # The leader writes the built-in objects within about a second.
-                wait_until(lambda: server.put("/v1/acl/bootstrap",
+                eventually(lambda: server.put("/v1/acl/bootstrap",
                                               {"BootstrapSecret": MANAGER}).status == 200)
         self.assertEqual(server.get("/v1/kv/a").status, 403)
         self.assertEqual(server.get("/v1/kv/a?raw", **BY_MANAGER).text(), "x")
         self.assertEqual(self.reload({}).returncode, 0)
-        wait_until(lambda: server.get("/v1/kv/a?raw").text() == "x")
+        eventually(lambda: server.get("/v1/kv/a?raw").text() == "x")
 
     def test_https_opens_unless_its_port_is_in_use(self):
         certs = CertFiles(self)
@@ -67,7 +68,7 @@ class OneServer(unittest.TestCase):
                     return answer.status == 200
             except OSError:
                 return False
-        wait_until(answers)
+        eventually(answers)
 
 
 class Nodes(unittest.TestCase):

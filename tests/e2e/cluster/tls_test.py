@@ -12,8 +12,9 @@ import tempfile
 import time
 import unittest
 
-from cluster import Cluster, eventually
-from server_process import ServerProcess, binary, free_port, wait_until
+from cluster import Cluster
+from server_process import ServerProcess, binary, free_port
+from waiting import eventually
 
 
 class CertFiles:
@@ -84,7 +85,7 @@ class Https(unittest.TestCase):
         self.assertEqual((status, body), (200, large))
         index = headers["X-Consul-Index"]
         connection.request("GET", f"/v1/kv/a?raw&index={index}&wait=60s")
-        wait_until(lambda: server.parked_queries() == 1)
+        eventually(lambda: server.parked_queries() == 1)
         server.put("/v1/kv/a", "new")
         self.assertEqual(connection.getresponse().read(), b"new")
 
@@ -93,9 +94,9 @@ class Https(unittest.TestCase):
         connection = self.connect()
         index = self.ask(connection, "GET", "/v1/kv/a")[2]["X-Consul-Index"]
         connection.request("GET", f"/v1/kv/a?index={index}&wait=10m")
-        wait_until(lambda: server.parked_queries() == 1)
+        eventually(lambda: server.parked_queries() == 1)
         connection.close()
-        wait_until(lambda: server.parked_queries() == 0)
+        eventually(lambda: server.parked_queries() == 0)
 
     def test_certificates_are_replaced_without_closing_connections(self):
         self.start()
@@ -110,7 +111,7 @@ class Https(unittest.TestCase):
             fresh = self.connect()
             fresh.connect()
             return fresh.sock.getpeercert()["serialNumber"] != before
-        wait_until(replaced)
+        eventually(replaced)
         old_socket = connection.sock
         self.assertEqual(self.ask(connection, "GET", "/v1/kv/a?raw")[:2], (200, b"1"))
         self.assertIs(connection.sock, old_socket)
@@ -193,7 +194,7 @@ class Nodes(unittest.TestCase):
             cluster.leader().put("/v1/operator/security", {"CertificateTTL": "5s"})
             for _ in range(2):
                 before = certificate
-                wait_until(lambda: self.certificate_of(agent) != before)
+                eventually(lambda: self.certificate_of(agent) != before)
                 certificate = self.certificate_of(agent)
             agent.stop()
             time.sleep(6)

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from closed_server import ClosedServer
 from cluster import Cluster
-from server_process import wait_until
+from waiting import eventually
 
 EMPTY_LISTS = ("/v1/health/connect/web", "/v1/catalog/connect/web", "/v1/health/ingress/web",
                "/v1/catalog/gateway-services/web", "/v1/config/service-defaults",
@@ -68,12 +68,12 @@ class ThroughAnAgent(unittest.TestCase):
 
     def test_a_check_wakes_the_watchers_of_its_node_and_of_the_list(self):
         register(self.server, "b", "db")
-        wait_until(lambda: self.server.parked_queries() == 0)
+        eventually(lambda: self.server.parked_queries() == 0)
         paths = ("/v1/internal/ui/node/b?", "/v1/internal/ui/nodes?filter=Node+==+b&")
         with ThreadPoolExecutor(2) as pool:
             watchers = [pool.submit(self.agent.get, f"{path}index={self.agent.get(path).index()}")
                         for path in paths]
-            wait_until(lambda: self.server.parked_queries() == 2)
+            eventually(lambda: self.server.parked_queries() == 2)
             register(self.server, "b", "db", "critical")
             node, nodes = (watcher.result().json() for watcher in watchers)
         self.assertEqual([check["Status"] for check in node["Checks"]], ["critical", "passing"])
@@ -107,12 +107,12 @@ class WithAccessControl(unittest.TestCase):
     def test_the_placeholder_certificate_is_valid_but_not_signed_by_the_clusters_ca(self):
         security = "/v1/operator/security"
         self.assertEqual(self.server.put(security, {"Step": "certified"}).status, 200)
-        wait_until(lambda: self.server.get(security).json()["Done"])
+        eventually(lambda: self.server.get(security).json()["Done"])
         token = self.server.token('service "traefik" { policy = "write" }')
         self.assertEqual(self.server.get(LEAF + "web", token=token).status, 403)
         self.assertNotIn("placeholder", self.server.log())
         leaf = self.server.get(LEAF + "traefik", token=token).json()
-        wait_until(lambda: 'Service "traefik" got a placeholder' in self.server.log())
+        eventually(lambda: 'Service "traefik" got a placeholder' in self.server.log())
 
         def openssl(text, *words):
             return subprocess.run(["openssl", *words], input=text, capture_output=True, text=True,

@@ -12,7 +12,8 @@ import unittest
 import uuid
 
 from cluster import Cluster
-from server_process import ServerProcess, free_port, wait_until
+from server_process import ServerProcess, free_port
+from waiting import eventually
 
 # What the official Go harness writes, plus keys from every part of the public reference that have
 # no effect here.
@@ -143,9 +144,9 @@ class TrapsCatalog(unittest.TestCase):
     def test_trap_21_autopilot_health_is_429_when_a_server_is_lost(self):
         """The answer has its body with either status."""
         with Cluster(3) as cluster:
-            wait_until(lambda: cluster.leader().get("/v1/operator/autopilot/health").status == 200)
+            eventually(lambda: cluster.leader().get("/v1/operator/autopilot/health").status == 200)
             cluster.followers()[0].kill()
-            wait_until(lambda: cluster.leader().get("/v1/operator/autopilot/health").status == 429)
+            eventually(lambda: cluster.leader().get("/v1/operator/autopilot/health").status == 429)
             health = cluster.leader().get("/v1/operator/autopilot/health")
             self.assertEqual((health.json()["Healthy"], len(health.json()["Servers"])), (False, 3))
 

@@ -9,7 +9,8 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from server_process import ServerProcess, wait_until
+from server_process import ServerProcess
+from waiting import eventually
 
 LOCK_FLAG = 3304740253564472344
 SEMAPHORE_FLAG = 16210313421097356768
@@ -47,7 +48,7 @@ class TrapsKeys(unittest.TestCase):
         before = self.server.parked_queries()
         thread = threading.Thread(target=lambda: answers.append(self.server.get(target)))
         thread.start()
-        wait_until(lambda: self.server.parked_queries() > before)
+        eventually(lambda: self.server.parked_queries() > before)
         return answers, thread
 
     def test_trap_01_numbers_are_64_bits_without_sign(self):
@@ -107,7 +108,7 @@ class TrapsKeys(unittest.TestCase):
         """quorum_sessions_test.py shows that a new leader gives each session its full time."""
         began = time.monotonic()
         session = self.session(TTL="1s", NodeChecks=[])
-        wait_until(lambda: self.server.get(f"/v1/session/info/{session}").json() == [])
+        eventually(lambda: self.server.get(f"/v1/session/info/{session}").json() == [])
         self.assertGreaterEqual(time.monotonic() - began, 2.0)
 
     def test_trap_08_only_invalidation_arms_the_lock_delay(self):

@@ -17,8 +17,8 @@ import unittest
 import uuid
 from http.client import HTTPException
 
-from cluster import eventually
 from datacenters import Datacenters
+from waiting import eventually
 
 MANAGER = "0c9f6d0e-3a51-4b8c-9d27-5e1f8a4b7c63"
 CONFIG = {"primary_datacenter": "dc1", "performance": {"raft_multiplier": 2}, "acl": {

@@ -8,11 +8,11 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import eventually
 from datacenters import Datacenter, Datacenters
 from dns_tools import dig
 from lock_client import LockClient
 from server_process import free_port
+from waiting import eventually
 
 UNREACHABLE = "Remote DC has no server currently reachable"
 WRITE = 'key_prefix "%s/" { policy = "write" }'

@@ -4,9 +4,9 @@ import pathlib
 import tempfile
 import unittest
 
-from cluster import eventually
 from datacenters import Datacenters
 from dns_tools import dig
+from waiting import eventually
 
 MANAGER = "0c9f6d0e-3a51-4b8c-9d27-5e1f8a4b7c63"
 READ = ('key_prefix "config/" { policy = "read" } service "pay" { policy = "read" } '

@@ -11,9 +11,9 @@ import pathlib
 import re
 import unittest
 
-from cluster import eventually
 from dns_tools import dig
 from server_process import ServerProcess, binary
+from waiting import eventually
 
 RECORDING = pathlib.Path(__file__).with_name("consul-1.7.3.jsonl.xz")
 UUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")

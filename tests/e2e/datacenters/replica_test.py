@@ -2,8 +2,9 @@
 
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from dns_tools import dig
+from waiting import eventually
 
 AUTOPILOT = {"server_stabilization_time": "200ms", "redundancy_zone_tag": "zone"}
 

@@ -6,9 +6,9 @@ import socket
 import struct
 import unittest
 
-from cluster import eventually
 from etcd_client import DEADLINE_S, Etcd, EtcdServer, base64_of, gateway, prefix
 from server_process import free_port
+from waiting import eventually
 
 CONTINUATION, TEXT, CLOSE, PING, PONG = 0, 1, 8, 9, 10
 # The example of RFC 6455.

@@ -15,10 +15,11 @@ import tempfile
 import time
 import unittest
 
-from cluster import SHORT_LOG, eventually
+from cluster import SHORT_LOG
 from etcd_client import ALL_KEYS, EtcdCluster, gateway, put_op
 from history_checks import Checker
 from history_clients import MANY, REGISTERS, Clients
+from waiting import eventually
 
 ROUNDS = int(os.environ.get("CONCLAVE_ETCD_ROUNDS", "0"))
 MANY_KEYS = 4000

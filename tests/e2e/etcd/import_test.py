@@ -7,9 +7,9 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import eventually
 from etcd_client import ALL_KEYS, Etcd, EtcdServer, code_of, gateway, prefix, put_op
 from server_process import binary
+from waiting import eventually
 
 REFUSED = "FAILED_PRECONDITION"
 

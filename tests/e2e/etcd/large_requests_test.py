@@ -8,8 +8,8 @@ import random
 import tempfile
 import unittest
 
-from cluster import eventually
 from etcd_client import Etcd, EtcdCluster, EtcdError, base64_of, code_of, gateway, prefix, put_op
+from waiting import eventually
 from zookeeper_client import connect, open_zookeeper_port
 
 LIMIT = 10 << 20

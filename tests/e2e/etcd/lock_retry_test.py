@@ -4,8 +4,8 @@ docs/reference/etcd.md."""
 import signal
 import unittest
 
-from cluster import eventually
 from etcd_client import DEADLINE_S, Etcd, EtcdCluster, gateway, prefix
+from waiting import eventually
 
 
 class Retries(unittest.TestCase):

@@ -14,11 +14,11 @@ import tarfile
 import tempfile
 import unittest
 
-from cluster import eventually
 from data.record_member import ARCHIVE
 from etcd_client import ALL_KEYS, Etcd, EtcdServer, code_of, prefix
 from security_test import MANAGER, ClosedEtcdServer, enable_authentication
 from server_process import binary
+from waiting import eventually
 
 ANONYMOUS = "INVALID_ARGUMENT"  # "user name is empty"
 ROOT = "root:root-password"

@@ -8,10 +8,10 @@ import pathlib
 import tempfile
 import unittest
 
-from cluster import eventually
 from etcd_client import (ALL_KEYS, DEADLINE_S, Etcd, EtcdCluster, EtcdError, EtcdServer, base64_of,
                          code_of, gateway, prefix, put_op)
 from server_process import ServerProcess
+from waiting import eventually
 
 LISTENING = "0A"
 NO_LINKS = {"ports": {"serf_wan": -1}}

@@ -12,10 +12,10 @@ import uuid
 
 import grpc
 from closed_server import CLOSED, MANAGER, UNKNOWN_SECRET, ClosedServer
-from cluster import eventually
 from etcd_client import (Etcd, EtcdCluster, EtcdError, EtcdServer, base64_of, code_of, gateway,
                          prefix, put_op)
-from server_process import binary, free_port, wait_until
+from server_process import binary, free_port
+from waiting import eventually
 
 ANONYMOUS = "00000000-0000-0000-0000-000000000002"
 DENIED = "PERMISSION_DENIED"
@@ -191,7 +191,7 @@ class AccessControl(Case):
             files = sorted(pathlib.Path(server.data_dir, "audit").glob("audit-*.json"))
             return "".join(file.read_text() for file in files)
 
-        wait_until(lambda: "KV/Range" in text() and text().endswith("\n"))
+        eventually(lambda: "KV/Range" in text() and text().endswith("\n"))
         payloads = [json.loads(line)["payload"] for line in text().splitlines()]
         logged = [(one["type"], one["auth"]["accessor_id"], one["allowed"], one.get("changes", []))
                   for one in payloads if "etcdserverpb.KV" in one["request"]["endpoint"]]

@@ -3,8 +3,8 @@
 
 import unittest
 
-from cluster import eventually
 from etcd_client import Etcd, EtcdError, EtcdServer, code_of, gateway, prefix
+from waiting import eventually
 
 QUOTA_BYTES = 64 << 20
 VALUE = "v" * (256 << 10)

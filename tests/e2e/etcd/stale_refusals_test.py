@@ -6,8 +6,8 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from closed_server import CLOSED, MANAGER, UNKNOWN_SECRET
-from cluster import eventually
 from etcd_client import Etcd, EtcdCluster, EtcdError, code_of, gateway, prefix
+from waiting import eventually
 
 RULES = 'acl = "write" operator = "read" key_prefix "" { policy = "write" }'
 

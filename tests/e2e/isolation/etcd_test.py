@@ -9,10 +9,11 @@ import struct
 import unittest
 
 import etcd_wire
-from cluster import Cluster, eventually
+from cluster import Cluster
 from etcd_client import (DEADLINE_S, Etcd, EtcdServer, base64_of, code_of, gateway, open_etcd_port,
                          prefix)
 from faulty_disk import FOREVER_MS, FaultyMember
+from waiting import eventually
 
 DATA, HEADERS, RESET, SETTINGS, WINDOW_UPDATE = 0, 1, 3, 4, 8
 END_STREAM, END_HEADERS = 1, 4

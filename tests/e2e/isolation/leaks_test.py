@@ -7,8 +7,8 @@ import time
 import unittest
 from unittest import mock
 
-from cluster import eventually
 from leaks import BLOCKS, Bystander, Leaker, Site, http_leak
+from waiting import eventually
 
 CONNECTIONS = {"http_max_conns_per_client": 100, "http_max_blocking_conns_per_client": 100}
 LEAKED_MAX = 1500  # Connections. Every limit of these tests is far lower.

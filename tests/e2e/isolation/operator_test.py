@@ -10,8 +10,9 @@ import threading
 import unittest
 
 from closed_server import MANAGER, ClosedServer
-from cluster import Cluster, eventually
+from cluster import Cluster
 from server_process import ServerProcess
+from waiting import eventually
 
 PATH = "/v1/operator/clients"
 BUSY = "127.0.0.7"

@@ -7,7 +7,7 @@ import json
 import unittest
 
 from cluster import Cluster
-from server_process import wait_until
+from waiting import eventually
 
 VALUE = b"v" * 400_000
 
@@ -39,7 +39,7 @@ class ThroughAnAgent(unittest.TestCase):
         before = self.server.parked_queries()
         with concurrent.futures.ThreadPoolExecutor(10) as pool:
             answers = [pool.submit(self.agent.get, target) for _ in range(10)]
-            wait_until(lambda: self.server.parked_queries() > before)
+            eventually(lambda: self.server.parked_queries() > before)
             self.server.put("/v1/kv/watched", VALUE)
             for answer in answers:
                 self.assertEqual(values(answer.result().json()), [VALUE])

@@ -11,9 +11,9 @@ import unittest
 
 import etcd_client
 import zookeeper_wire as wire
-from cluster import eventually
 from etcd_client import Etcd, EtcdCluster
 from server_process import free_port
+from waiting import eventually
 from zookeeper_client import ZooKeeperServer, code_of, connect
 
 MEGABYTE = bytes(1_000_000)

@@ -6,7 +6,8 @@ import re
 import unittest
 from unittest import mock
 
-from cluster import Cluster, eventually
+from cluster import Cluster
+from waiting import eventually
 
 WRITERS, ROUNDS = 6, 20
 

@@ -8,7 +8,7 @@ import threading
 import unittest
 
 import zookeeper_wire as wire
-from cluster import eventually
+from waiting import eventually
 from zookeeper_client import Reply, ZooKeeper, ZooKeeperServer, four_letters
 
 THREADS = 3

@@ -9,9 +9,9 @@ import sys
 import tempfile
 from typing import NamedTuple, Self
 
-from cluster import eventually
 from go_build import go_build
 from server_process import binary
+from waiting import eventually
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]

@@ -8,9 +8,9 @@ import sys
 import tempfile
 import unittest
 
-from cluster import eventually
 from holders import ENVIRONMENT, ROOT
 from server_process import ServerProcess
+from waiting import eventually
 
 
 def blocks(language: str) -> list[str]:

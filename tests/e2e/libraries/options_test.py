@@ -10,7 +10,8 @@ import unittest
 from closed_server import UNKNOWN_SECRET, ClosedServer
 from faulty_proxy import FaultyProxy, reply
 from holders import COMMAND, SOURCES, Holder, build
-from server_process import binary, free_port, wait_until
+from server_process import binary, free_port
+from waiting import eventually
 
 
 class Options(unittest.TestCase):
@@ -72,7 +73,7 @@ class Options(unittest.TestCase):
         for client in self.clients:
             log.write_text("")
             with Holder(client, log, variables, name="rotated", wait=0, ttl=80) as holder:
-                wait_until(lambda: "work" in log.read_text())
+                eventually(lambda: "work" in log.read_text())
                 self.server.rotate(file)
                 holder.finish()
                 holder.expect("done")
@@ -85,7 +86,7 @@ class Options(unittest.TestCase):
         clients = {self.folder / f"late-{one.name}": one for one in (*self.clients, COMMAND)}
         holders = [self.enterContext(Holder(client, log, variables, name=log.name, ttl=45))
                    for log, client in clients.items()]
-        wait_until(lambda: all("work" in log.read_text() for log in clients))
+        eventually(lambda: all("work" in log.read_text() for log in clients))
         self.server.rotate(file, gap_s=16)  # Each renews within a third of the TTL.
         for holder in holders:
             holder.finish()

@@ -9,9 +9,9 @@ import types
 import unittest
 from unittest import mock
 
-from cluster import eventually
 from holders import ENVIRONMENT, SOURCES
 from server_process import ServerProcess
+from waiting import eventually
 
 sys.path.append(str(SOURCES["python"].parents[1]))
 

@@ -11,10 +11,11 @@ from collections.abc import Callable
 from functools import partial
 
 from closed_server import ClosedServer
-from cluster import Cluster, eventually
+from cluster import Cluster
 from faulty_proxy import FaultyProxy, reply
 from holders import COMMAND, Client, Holder
 from server_process import ServerProcess
+from waiting import eventually
 
 TTL_S = 24  # A holder survives a stall of 10 s on a busy machine.
 ELECTION_TTL_S = 40  # An election and three disks add to the stalls.

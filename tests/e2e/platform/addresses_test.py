@@ -5,10 +5,11 @@ import subprocess
 import unittest
 
 import zookeeper_wire as wire
-from cluster import Cluster, eventually
+from cluster import Cluster
 from dns_tools import dig
 from server_process import free_port
 from surroundings import PlatformTest
+from waiting import eventually
 from zookeeper_client import ZooKeeper
 
 CLIENT_PORTS = {"https": 8501, "etcd": 2379, "zookeeper": 2181, "metrics": 9107}

@@ -10,9 +10,10 @@ import ssl
 import unittest
 from urllib.parse import parse_qs, urlsplit
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from server_process import ServerProcess
 from surroundings import PlatformTest
+from waiting import eventually
 
 DOCUMENT = pathlib.Path(__file__).resolve().parents[3] / "docs" / "operate/joining.md"
 AWS = "provider=aws tag_key=role tag_value=\"consul server\""

@@ -8,9 +8,10 @@ import signal
 import subprocess
 import unittest
 
-from cluster import Cluster, eventually
-from server_process import STOP_DEADLINE_S, binary, wait_until
+from cluster import Cluster
+from server_process import STOP_DEADLINE_S, binary
 from surroundings import PlatformTest
+from waiting import eventually
 
 
 def children_of(pid):
@@ -26,22 +27,22 @@ class Container(PlatformTest):
                                  start_new_session=True)  # On a terminal, `lock` adopts orphans.
         self.addCleanup(outer.wait)
         self.addCleanup(outer.kill)
-        wait_until(lambda: children_of(outer.pid))
+        eventually(lambda: children_of(outer.pid))
         return outer, children_of(outer.pid)[0]
 
     def test_process_one_reaps_orphans_and_passes_on_the_exit_code(self):
         orphan, go = self.scratch / "orphan", self.scratch / "go"
         script = f"(sleep 600 & touch {orphan}); until [ -e {go} ]; do sleep 0.1; done; exit 2"
         outer, one = self.as_process_one(self.server(), "lock", "-child-exit-code", "a", script)
-        wait_until(lambda: orphan.exists() and len(children_of(one)) == 2)
+        eventually(lambda: orphan.exists() and len(children_of(one)) == 2)
         os.kill(children_of(one)[1], signal.SIGKILL)
-        wait_until(lambda: len(children_of(one)) == 1)
+        eventually(lambda: len(children_of(one)) == 1)
         go.touch()
         self.assertEqual(outer.wait(STOP_DEADLINE_S), 2)
 
     def test_process_one_ends_on_a_signal_that_it_has_no_handler_for(self):
         outer, one = self.as_process_one(self.server(), "elect", "-follow", "a")
-        wait_until(lambda: children_of(one))
+        eventually(lambda: children_of(one))
         os.kill(one, signal.SIGTERM)
         self.assertEqual(outer.wait(STOP_DEADLINE_S), 128 + signal.SIGTERM)
 

@@ -11,8 +11,9 @@ import subprocess
 import unittest
 
 from closed_server import MANAGER, UNKNOWN_SECRET, ClosedServer
-from server_process import ServerProcess, binary, free_port, wait_until
+from server_process import ServerProcess, binary, free_port
 from surroundings import PlatformTest
+from waiting import eventually
 from zookeeper_client import ZooKeeper, ZooKeeperError, ZooKeeperServer, connect, four_letters
 
 JAAS = """Server {
@@ -86,7 +87,7 @@ client-transport-security: {{cert-file: {certificate}, key-file: {key},
             self.assertEqual(self.etcd_status(address, True), 200)
             self.assertIsNone(self.etcd_status(address, False))
 
-        wait_until(lambda: four_letters(f"127.0.0.1:{plain}", "isro") == "rw")
+        eventually(lambda: four_letters(f"127.0.0.1:{plain}", "isro") == "rw")
         done = server.run("convert", "zookeeper", *files, "-set-users", *flags)
         self.assertEqual(done.stdout + done.stderr,
                          "Set the identity sasl:kafka.\nSet the identity sasl:solr.\n")

@@ -9,8 +9,9 @@ import socket
 import subprocess
 import unittest
 
-from server_process import ServerProcess, wait_until
+from server_process import ServerProcess
 from surroundings import PlatformTest
+from waiting import eventually
 
 CASES_AT_ONCE = 3
 TOO_LONG = "Shutdown took too long"
@@ -98,13 +99,13 @@ class Hangs(PlatformTest):
         self.assertEqual(schedule(server.start().mount), "")
         server.hang()
         self.assert_writes(server)
-        wait_until(lambda: server.hung_calls(server.mount))
+        eventually(lambda: server.hung_calls(server.mount))
         self.assertEqual(schedule(server.home / "good"), "")
         complaint = f"the storage at {server.mount} does not answer"
         self.assertIn("The schedule stays as it was", schedule(server.mount))
         server.run("backup", "stop").check_returncode()
         self.assertIn(complaint, schedule(server.mount))
-        wait_until(lambda: complaint in " ".join(server.run("doctor").stdout.split()))
+        eventually(lambda: complaint in " ".join(server.run("doctor").stdout.split()))
         self.assert_carries_on(server)
 
     def resolver(self, server):
@@ -117,9 +118,9 @@ class Hangs(PlatformTest):
         server.start()
         for number in range(10):
             check(f"hung-{number}", "database.hung")
-        wait_until(lambda: server.hung_calls("statsd.hung") and server.hung_calls("database.hung"))
+        eventually(lambda: server.hung_calls("statsd.hung") and server.hung_calls("database.hung"))
         check("good", "localhost")
-        wait_until(lambda: server.get("/v1/agent/checks").json()["good"]["Status"] == "passing")
+        eventually(lambda: server.get("/v1/agent/checks").json()["good"]["Status"] == "passing")
         self.assertLessEqual(server.hung_calls("database.hung"), 2)
         self.assert_carries_on(server)
 
@@ -132,7 +133,7 @@ class Hangs(PlatformTest):
                                            "key_file": f"{server.mount}/key.pem"}}}
         server.arguments = ["-auto-reload-config", f"-config-dir={server.mount}/config"]
         server.start().hang()
-        wait_until(lambda: server.hung_calls("cert.pem") and server.hung_calls("config"))
+        eventually(lambda: server.hung_calls("cert.pem") and server.hung_calls("config"))
         self.assertEqual(server.get("/v1/agent/services").status, 200)
         self.assert_carries_on(server)
 
@@ -156,7 +157,7 @@ class Hangs(PlatformTest):
         server.config = {"enable_syslog": True, "log_file": f"{server.mount}/log"}
         server.hang()
         server.start()
-        wait_until(lambda: server.hung_calls(server.mount))
+        eventually(lambda: server.hung_calls(server.mount))
         self.assert_carries_on(server)
 
     def test_writes_go_on_and_sigterm_ends_the_process(self):

@@ -6,8 +6,9 @@ import re
 import tempfile
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from hangs_test import build_library
+from waiting import eventually
 
 MEMTABLE_BYTES = 64 << 10
 WRITES = 40

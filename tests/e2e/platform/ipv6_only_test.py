@@ -10,11 +10,11 @@ import tempfile
 import unittest
 import urllib.request
 
-from cluster import eventually
 from dns_tools import dig
 from hosts import BRIDGE, enter_own_network, ip
 from node_process import NodeProcess
 from server_process import binary
+from waiting import eventually
 from zookeeper_client import ZooKeeper
 
 SERVERS = (1, 2, 3)

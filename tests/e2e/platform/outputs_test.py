@@ -9,14 +9,14 @@ import ssl
 import subprocess
 import unittest
 
-from server_process import START_DEADLINE_S, wait_until
 from surroundings import PlatformTest
+from waiting import DEADLINE_S, eventually
 
 
 class Outputs(PlatformTest):
     def receiver(self, family, address):
         receiver = self.enterContext(socket.socket(family, socket.SOCK_DGRAM))
-        receiver.settimeout(START_DEADLINE_S)
+        receiver.settimeout(DEADLINE_S)
         receiver.bind(address)
         return receiver
 
@@ -41,7 +41,7 @@ class Outputs(PlatformTest):
         server = self.server({"log_file": self.file("file", "") + "/log", "enable_syslog": False,
                               "log_rotate_duration": "1 day",
                               "telemetry": {"statsd_address": "8125"}})
-        wait_until(lambda: "statsd_address is ignored: it must be host:port" in server.log())
+        eventually(lambda: "statsd_address is ignored: it must be host:port" in server.log())
         self.assertIn("log_rotate_duration is ignored", server.log())
         self.assertEqual(server.log().count("[ERROR] agent: log_file: "), 1)
         (self.scratch / "file").unlink()
@@ -82,13 +82,13 @@ class Outputs(PlatformTest):
         (self.scratch / "config/web.json").symlink_to("../current/web.json")
         server = self.server(None, ["-auto-reload-config", f"-config-dir={self.scratch}/config"])
         define("two")
-        wait_until(lambda: services() == ["two"])
+        eventually(lambda: services() == ["two"])
         self.file("config/broken.hcl", "service {")
-        wait_until(lambda: "Failed to reload" in server.log())
+        eventually(lambda: "Failed to reload" in server.log())
         self.assertEqual(services(), ["two"])
         self.file("config/broken.hcl", 'service { name = "three" }')
-        wait_until(lambda: sorted(services()) == ["three", "two"])
-        wait_until(lambda: server.log().count("auto-reload config triggered") >= 3)
+        eventually(lambda: sorted(services()) == ["three", "two"])
+        eventually(lambda: server.log().count("auto-reload config triggered") >= 3)
         self.assertEqual(server.log().count("auto-reload config triggered"), 3)
 
     def test_checks_use_the_agents_certificate_and_server_name(self):
@@ -108,7 +108,7 @@ class Outputs(PlatformTest):
             server.config.update(more)
             server.command()  # Rewrites the file.
             self.assertEqual(server.put("/v1/agent/reload").status, 200)
-            wait_until(lambda text=output: text in server.get("/v1/agent/checks").text())
+            eventually(lambda text=output: text in server.get("/v1/agent/checks").text())
 
     def test_a_request_may_finish_within_leave_drain_time(self):
         server = self.server({"performance": {"leave_drain_time": "2m"}})

@@ -9,8 +9,9 @@ import unittest
 from typing import Any
 
 from node_process import NodeProcess
-from server_process import binary, wait_until
+from server_process import binary
 from surroundings import PlatformTest
+from waiting import eventually
 
 Settings = dict[str, Any]
 
@@ -71,7 +72,7 @@ class Validate(PlatformTest):
     def start(self, host: pathlib.Path) -> NodeProcess:
         node = NodeProcess([self.program, "agent", "-config-dir", "conf"], host / "log", cwd=host)
         self.addCleanup(node.stop)
-        wait_until(lambda: node.poll() is not None or RUNS in node.output())
+        eventually(lambda: node.poll() is not None or RUNS in node.output())
         return node
 
     def test_it_agrees_with_a_start_and_leaves_no_file(self) -> None:

@@ -17,9 +17,9 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor, wait
 
 from closed_server import CLOSED, MANAGER, UNKNOWN_SECRET
-from cluster import eventually
 from hosts import HostCluster, enter_own_network
 from protocol_clients import PROTOCOLS
+from waiting import eventually
 from zookeeper_client import dial, read_to_end
 
 # ZooKeeper's clients know no error for a busy server, so their requests wait instead.

@@ -3,9 +3,9 @@
 import unittest
 
 from closed_server import MANAGER
-from cluster import eventually
 from datacenters import Datacenter
 from dns_tools import dig
+from waiting import eventually
 
 TOKENS = dict.fromkeys(("initial_management", "agent", "dns", "config_file_service_registration"),
                        MANAGER)

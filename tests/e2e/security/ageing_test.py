@@ -8,10 +8,11 @@ import subprocess
 import unittest
 from typing import Any
 
-from cluster import Agent, eventually
+from cluster import Agent
 from datacenters import Datacenter
 from faulty_disk import FaultyMember
 from server_process import binary, free_address
+from waiting import eventually
 
 CA_DAYS = 3650
 NO_PORTS = {"ports": {"https": -1, "dns": -1}}

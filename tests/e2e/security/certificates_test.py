@@ -8,7 +8,8 @@ import sys
 import unittest
 
 from closed_server import CLOSED, MANAGER
-from cluster import Cluster, eventually
+from cluster import Cluster
+from waiting import eventually
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
 

@@ -13,9 +13,10 @@ import tempfile
 import unittest
 from typing import Any
 
-from cluster import Member, eventually
+from cluster import Member
 from datacenters import Datacenter, Datacenters
 from server_process import binary, free_address
+from waiting import eventually
 
 ADMIN = "00000000-0000-0000-0000-000000000003"
 Done = subprocess.CompletedProcess[str]

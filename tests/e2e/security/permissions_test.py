@@ -13,7 +13,7 @@ import unittest
 
 from closed_server import CLOSED, MANAGER, UNKNOWN_SECRET, ClosedServer
 from dns_tools import dig
-from server_process import wait_until
+from waiting import eventually
 
 ORACLE = pathlib.Path(__file__).resolve().parents[2] / "compat" / "oracle"
 JWT = json.loads((ORACLE / "jwt.json").read_text(encoding="utf-8"))
@@ -84,7 +84,7 @@ class Permissions(unittest.TestCase):
         self.assertEqual(found(), [])
         self.assertEqual(
             self.server.put("/v1/agent/token/dns", {"Token": self.read}).status, 200)
-        wait_until(lambda: found() == ["10.0.0.9"])
+        eventually(lambda: found() == ["10.0.0.9"])
 
     def test_stream_ends_when_its_token_is_deleted(self):
         reader = self.server.make("token", Policies=[{"Name": self.policy_of(self.read)}])
@@ -100,7 +100,7 @@ class Permissions(unittest.TestCase):
             self.server.put("/v1/agent/reload")  # The reload writes a log line.
             return not stream.readline()
 
-        wait_until(has_ended)
+        eventually(has_ended)
 
     def policy_of(self, secret):
         return self.server.get("/v1/acl/token/self", token=secret).json()["Policies"][0]["Name"]

@@ -16,7 +16,8 @@ import urllib.parse
 
 from closed_server import MANAGER, ClosedServer
 from dns_tools import dig
-from server_process import START_DEADLINE_S, ServerProcess, free_port, wait_until
+from server_process import ServerProcess, free_port
+from waiting import DEADLINE_S, eventually
 
 TESTS = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(TESTS / "docs" / "compatibility"))
@@ -86,7 +87,7 @@ class ClosedToAll(unittest.TestCase):
     def test_an_announced_content_length_allocates_no_memory(self):
         for method, path in routes(self.server, "PUT", "POST"):
             with socket.create_connection(("127.0.0.1", self.server.http_port),
-                                          timeout=START_DEADLINE_S) as client:
+                                          timeout=DEADLINE_S) as client:
                 client.sendall(f"{method} {path} HTTP/1.1\r\nHost: localhost\r\n"
                                f"X-Consul-Token: {MANAGER}\r\n"
                                f"Content-Length: {1 << 40}\r\n\r\n".encode())
@@ -193,7 +194,7 @@ class Alone(unittest.TestCase):
             # From here on the cluster has its own CA.
             security = "/v1/operator/security"
             self.assertEqual(server.put(security, {"Step": "certified"}).status, 200)
-            wait_until(lambda: server.get(security).json()["Done"])
+            eventually(lambda: server.get(security).json()["Done"])
             reader = server.make("token", Policies=[{"Name": "builtin/global-read-only"}])
             answered = 0
             for method, path in [*routes(server, "GET"), ("GET", security)]:
@@ -226,7 +227,7 @@ class Alone(unittest.TestCase):
                     if server.put(path + name, "x").text() == "true":
                         written.append(name)
                 self.assertGreater(len(written), 5)
-                wait_until(lambda: all(
+                eventually(lambda: all(
                     name in "".join(file.read_text() for file in pathlib.Path(top).iterdir())
                     for name in written))
 

@@ -14,7 +14,8 @@ from pathlib import Path
 from typing import Any
 
 from hosts import OnHost
-from server_process import binary, wait_until
+from server_process import binary
+from waiting import eventually
 
 NUMBERS = itertools.count(1)
 QUICK_VOTES = 'autopilot { server_stabilization_time = "1s", last_contact_threshold = "5s" }'
@@ -90,7 +91,7 @@ class BareHost(OnHost):
     def start(self, summary: dict[str, Any]) -> None:
         self.summary = summary
         self.node = self.spawn(*shlex.split(summary["StartCommand"])[1:], out=subprocess.DEVNULL)
-        wait_until(lambda: self.run("catalog", "nodes")[0] == 0)
+        eventually(lambda: self.run("catalog", "nodes")[0] == 0)
 
     def restart(self) -> None:
         self.stop()

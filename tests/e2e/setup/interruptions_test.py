@@ -19,7 +19,8 @@ from pathlib import Path
 
 from bare_host import QUICK_VOTES, BareHost
 from hosts import enter_own_network
-from server_process import binary, wait_until
+from server_process import binary
+from waiting import eventually
 
 WRITES = {"kv/stranger": "1", "agent/service/register": '{"Name": "stranger"}', "acl/bootstrap": ""}
 
@@ -74,7 +75,7 @@ class Interruptions(unittest.TestCase):
             statuses = pool.submit(write_without_token, host, denied, done)
             try:
                 yield
-                wait_until(denied.is_set)
+                eventually(denied.is_set)
             finally:
                 done.set()
         self.assertNotIn(200, statuses.result())
@@ -103,7 +104,7 @@ class Interruptions(unittest.TestCase):
                 self.assertGreater(kills, 0)
                 print(f"{' '.join(words)}: killed {kills} times")
                 return output
-            wait_until(lambda: not command_lines(host))
+            eventually(lambda: not command_lines(host))
             if (host.data / "founding").exists():
                 self.assertEqual((host.data / "founding").stat().st_mode & 0o777, 0o700)
                 self.assertIn("run it again",
@@ -142,7 +143,7 @@ class Interruptions(unittest.TestCase):
             for words in (first.words("init"), ["agent", "-config-dir", f"{first.dir}/config"]):
                 self.assertIn("conclave cluster join -server", first.cli(*words, code=1))
             self.assertFalse(first.data.exists())
-            wait_until(lambda: re.search(rf"{first.host} .* (failed|left)",
+            eventually(lambda: re.search(rf"{first.host} .* (failed|left)",
                                          second.run("members")[1]))
             first.start(first.set_up("join", "-server", token=token))
         self.assertIn(f"{first.ip}:8300", first.set_up("join", "-server", token=token)["Voters"])

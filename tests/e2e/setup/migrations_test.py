@@ -15,7 +15,7 @@ from bare_host import BareHost
 from etcd_client import Etcd, base64_of
 from hosts import enter_own_network
 from runbook_case import RunbookCase, slow
-from server_process import wait_until
+from waiting import eventually
 
 E2E = Path(__file__).resolve().parents[1]
 
@@ -24,7 +24,7 @@ class Migrations(RunbookCase):
     def start_source(self, host: BareHost, settings: str) -> None:
         host.node = host.spawn("agent", "-dev", "-node=old-server-1", "-client=0.0.0.0", "-hcl",
                                settings, out=subprocess.DEVNULL)
-        wait_until(lambda: host.run("kv", "put", "-token=", "moved", "1")[0] == 0)
+        eventually(lambda: host.run("kv", "put", "-token=", "moved", "1")[0] == 0)
 
     def synchronize(self, line: str) -> subprocess.Popen[str]:
         """Starts an import, and waits until it says how to finish it."""
@@ -70,7 +70,7 @@ class Migrations(RunbookCase):
         agent.summary = {"StartCommand": f"conclave agent -data-dir {agent.root}/var/lib/conclave "
                                          f"-node {agent.host} -join-token {token}"}
         self.follow("consul#4. Replace the agents", on=agent)
-        wait_until(lambda: node_id in self.server.cli("catalog", "nodes", "-detailed"))
+        eventually(lambda: node_id in self.server.cli("catalog", "nodes", "-detailed"))
         self.shell.variables["CONSUL_HTTP_TOKEN"] = self.admin_token()
         self.assertIn("true", self.follow("consul#5. Clean up"))
         # The comparison lists what only this cluster has.

@@ -16,7 +16,8 @@ from unittest import mock
 
 from bare_host import QUICK_VOTES, BareHost
 from hosts import enter_own_network
-from server_process import binary, wait_until
+from server_process import binary
+from waiting import eventually
 
 
 def start(host: BareHost) -> None:
@@ -133,7 +134,7 @@ class Rebuild(unittest.TestCase):
                                      out=subprocess.DEVNULL)
             output = waiting.communicate()[0]
             self.assertEqual(waiting.returncode, 0, output)
-        wait_until(lambda: re.search(rf"(?m)^{fresh.host} .* alive", fresh.run("members")[1]))
+        eventually(lambda: re.search(rf"(?m)^{fresh.host} .* alive", fresh.run("members")[1]))
         fresh.stop()
         adopted = fresh.set_up("init")
         self.assertEqual(adopted["Datacenter"], "east")
@@ -147,7 +148,7 @@ class Rebuild(unittest.TestCase):
         for part in ("raft", "state"):
             shutil.rmtree(first.data / part)
         first.node = first.spawn("agent", f"-config-dir={first.dir}/config", out=subprocess.DEVNULL)
-        wait_until(lambda: is_listening(first))
+        eventually(lambda: is_listening(first))
         fresh.cli("operator", "rebuild", f"-data-dir={fresh.data}", self.key,
                   f"-snapshot={first.dir}/saved.snap")
         first.stop()

@@ -4,8 +4,8 @@ import shlex
 import unittest
 
 from bare_host import QUICK_VOTES, BareHost
-from cluster import eventually
 from hosts import enter_own_network
+from waiting import eventually
 
 
 def start(host: BareHost) -> None:

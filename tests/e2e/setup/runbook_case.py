@@ -8,7 +8,7 @@ from pathlib import Path
 from application import PORTS, Application
 from bare_host import QUICK_VOTES, BareHost
 from printed import Shell, runbooks
-from server_process import wait_until
+from waiting import eventually
 
 RUNBOOKS = runbooks()
 slow = unittest.skipUnless(os.environ.get("CONCLAVE_ALL_RUNBOOKS"), "scripts/test-full runs it")
@@ -61,7 +61,7 @@ class RunbookCase(unittest.TestCase):
         return output
 
     def await_value(self, key: str, value: str, on: BareHost | None = None) -> None:
-        wait_until(lambda: (on or self.server).run("kv", "get", key) == (0, value + "\n"))
+        eventually(lambda: (on or self.server).run("kv", "get", key) == (0, value + "\n"))
 
     def admin_token(self, host: BareHost | None = None) -> str:
         return ((host or self.server).data / "security/admin-token").read_text().strip()

@@ -15,7 +15,7 @@ from bare_host import BareHost
 from hosts import enter_own_network, ip
 from printed import DOCS
 from runbook_case import RUNBOOKS, RunbookCase, slow
-from server_process import wait_until
+from waiting import eventually
 
 # These sections need another platform, or a cluster that `cluster init` has not made.
 ELSEWHERE = {
@@ -80,9 +80,9 @@ class Data(RunbookCase):
         printed = self.follow("recovery#After a total loss")
         self.type(re.findall(r"echo \S+ \| conclave cluster join -server", printed)[0], second)
         self.other.write()
-        wait_until(lambda: second.run("operator", "raft", "list-peers")[1].count(" true") == 2)
+        eventually(lambda: second.run("operator", "raft", "list-peers")[1].count(" true") == 2)
         self.server.cli("kv", "put", "shop/b", "later")
-        wait_until(lambda: second.run("kv", "get", "-stale", "shop/b")[0] == 0)
+        eventually(lambda: second.run("kv", "get", "-stale", "shop/b")[0] == 0)
 
         successor.stop()
         self.other.host = self.server = second
@@ -113,12 +113,12 @@ class Routine(RunbookCase):
     def test_a_dead_service_is_found(self) -> None:
         self.found()
         self.follow("monitoring#Monitoring")
-        wait_until(lambda: "drill" in self.server.run("doctor")[1])
+        eventually(lambda: "drill" in self.server.run("doctor")[1])
         self.assertIn("drill", self.follow("monitoring#Troubleshooting"))
         # This line asks Prometheus. tests/packaging/alerts runs one.
         self.assertIn(":9090", self.take("monitoring#Alerts")[0])
         self.follow("monitoring#Alerts")
-        wait_until(lambda: "drill" not in self.server.cli("catalog", "services"))
+        eventually(lambda: "drill" not in self.server.cli("catalog", "services"))
 
     @slow
     def test_servers_are_restarted_moved_and_replaced(self) -> None:
@@ -145,7 +145,7 @@ class Routine(RunbookCase):
         self.await_voters(self.server, moved, new)
 
     def await_voters(self, *hosts: BareHost) -> None:
-        wait_until(lambda: {host.ip for host in hosts} == set(re.findall(
+        eventually(lambda: {host.ip for host in hosts} == set(re.findall(
             r"(\S+):8300 .* true", self.server.run("operator", "raft", "list-peers")[1])))
 
 

@@ -11,9 +11,10 @@ import time
 import unittest
 from datetime import datetime, timedelta
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from server_process import ServerProcess, free_address
 from state_files import flip_byte, forge_value
+from waiting import eventually
 
 PATH = "/v1/operator/verification"
 RELEASED = pathlib.Path(__file__).resolve().parents[2] / "released" / "2026-12-26-versions.tar.xz"

@@ -19,11 +19,12 @@ import unittest
 
 import zookeeper_wire as wire
 from browser import browse, obstacle
-from cluster import Cluster, eventually
+from cluster import Cluster
 from datacenters import Datacenters
 from etcd_client import base64_of, gateway
 from sample import Filler
-from server_process import ServerProcess, free_port, wait_until
+from server_process import ServerProcess, free_port
+from waiting import eventually
 from zookeeper_client import ZooKeeper, ZooKeeperCluster, ZooKeeperServer
 
 SKIPPED = 77
@@ -143,7 +144,7 @@ class WebTest(unittest.TestCase):
                 return False
         # The default readiness check reads the node, which requires a token here.
         server.start(wait=False)
-        wait_until(is_ready)
+        eventually(is_ready)
         self.finish(self.browse("access.mjs", server), MANAGER + "\n")
 
     def test_etcd_keys_and_leases_can_be_browsed(self):
@@ -204,7 +205,7 @@ class WebTest(unittest.TestCase):
         nginx = shutil.which("nginx") or "/usr/sbin/nginx"
         proxy = self.enterContext(subprocess.Popen([nginx, "-e", "stderr", "-c", config]))
         self.addCleanup(proxy.terminate)
-        wait_until(pathlib.Path(scratch, "pid").exists)
+        eventually(pathlib.Path(scratch, "pid").exists)
         self.finish(browse("proxied.mjs", f"127.0.0.1:{port}/conclave"))
 
     def test_another_datacenter_can_be_chosen(self):

@@ -13,9 +13,10 @@ import unittest
 from collections.abc import Callable
 
 import xds_wire
-from cluster import CHANGE_DEADLINE_S, Cluster, Member
+from cluster import Cluster, Member
 from dns_tools import srv_weights
 from server_process import free_port
+from waiting import DEADLINE_S
 from xds_client import AdsClient
 from xds_wire import ENDPOINTS
 
@@ -168,7 +169,7 @@ class Agreement(unittest.TestCase):
                        f"agent/service/deregister/{key}")
 
     def expect(self, what: str, read: Callable[[], object], wanted: object) -> None:
-        deadline = time.monotonic() + CHANGE_DEADLINE_S
+        deadline = time.monotonic() + DEADLINE_S
         while (found := read()) != wanted and time.monotonic() < deadline:
             time.sleep(0.02)
         self.assertEqual(found, wanted, self.describe(what))

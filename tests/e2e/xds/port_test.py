@@ -11,8 +11,9 @@ import unittest
 
 import grpc
 import xds_wire
-from cluster import Cluster, eventually
+from cluster import Cluster
 from server_process import ServerProcess, binary, free_address, free_port
+from waiting import eventually
 from xds_client import AdsClient
 from xds_wire import ENDPOINTS, LISTENER
 

@@ -14,8 +14,9 @@ import unittest
 
 import grpc
 import xds_wire
-from cluster import Cluster, eventually
+from cluster import Cluster
 from server_process import free_port
+from waiting import eventually
 from xds_client import AdsClient, open_channel
 from xds_wire import CLUSTER, ENDPOINTS, LISTENER, field, first
 

@@ -6,7 +6,8 @@ import subprocess
 import unittest
 
 from etcd_client import Etcd, EtcdServer, prefix
-from server_process import binary, wait_until
+from server_process import binary
+from waiting import eventually
 from zookeeper_client import ZooKeeperServer
 from zookeeper_files import creation, scratch_directory, write_log
 
@@ -28,9 +29,9 @@ class Imports(unittest.TestCase):
         write_log(self.folder, (1 << 32) + 1, [creation("/a")])
         self.sources = {"consul": f"http://{old.address}", "etcd": f"etcd://{old.etcd_address}",
                         "zookeeper": str(self.folder)}
-        wait_until(lambda: self.new.get("/v1/etcd/status").json()["Enabled"])
+        eventually(lambda: self.new.get("/v1/etcd/status").json()["Enabled"])
         # A node without its agent's check would be copied, and would then differ.
-        wait_until(lambda: all(one.get("/v1/health/state/any").json() for one in (old, self.new)))
+        eventually(lambda: all(one.get("/v1/health/state/any").json() for one in (old, self.new)))
 
     def imports(self, system: str, *flags: str, code: int = 0) -> str:
         done = self.new.run("import", system, *flags, self.sources[system], timeout=120)

@@ -13,10 +13,10 @@ import time
 import unittest
 
 import zookeeper_wire as wire
-from cluster import eventually
 from history_checks import Checker, Entry
 from history_clients import FOLDERS, REGISTERS, Locker, Subscriber, Writer
 from hosts import HostCluster, enter_own_network
+from waiting import eventually
 from zookeeper_client import (DEADLINE_S, Event, ZooKeeperError, code_of, connect,
                               open_zookeeper_port, wait_for_port)
 

@@ -12,8 +12,8 @@ import unittest
 import gssapi
 import zookeeper_wire as wire
 from closed_server import MANAGER, ClosedServer
-from cluster import eventually
 from server_process import free_port
+from waiting import eventually
 from zookeeper_client import ZooKeeper, ZooKeeperServer, code_of
 
 SERVICE, KAFKA, FOREIGNER = "zookeeper/zk@OWN.TEST", "kafka/host@OWN.TEST", "kafka@FAR.TEST"

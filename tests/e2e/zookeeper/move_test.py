@@ -11,8 +11,8 @@ import threading
 import unittest
 
 import zookeeper_wire as wire
-from cluster import eventually
 from server_process import binary
+from waiting import eventually
 from zookeeper_client import DEADLINE_S, ZooKeeperServer, connect, four_letters
 from zookeeper_files import (CONFIG, Files, check_tree, creation, cut, deletion, read_tree,
                              records, scratch_directory, session_start, write_log)

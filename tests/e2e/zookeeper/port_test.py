@@ -14,8 +14,9 @@ import types
 import unittest
 
 import zookeeper_wire as wire
-from cluster import Cluster, eventually
+from cluster import Cluster
 from server_process import ServerProcess, free_port
+from waiting import eventually
 from zookeeper_client import (DEADLINE_S, ZooKeeper, ZooKeeperCluster, ZooKeeperError,
                               ZooKeeperServer, code_of, connect, dial, four_letters, frame,
                               handshake, read_to_end)

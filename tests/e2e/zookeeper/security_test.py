@@ -12,8 +12,8 @@ import urllib.parse
 
 import zookeeper_wire as wire
 from closed_server import CLOSED, MANAGER, UNKNOWN_SECRET, ClosedServer
-from cluster import eventually
-from server_process import free_address, free_port, wait_until
+from server_process import free_address, free_port
+from waiting import eventually
 from zookeeper_client import (DEADLINE_S, ZooKeeper, ZooKeeperError, ZooKeeperServer, code_of,
                               connect, four_letters)
 
@@ -323,7 +323,7 @@ class WithoutAccessControl(Case):
         for client in clients:
             self.assertEqual({one.result(DEADLINE_S).code for one in client.futures}, {"ok"})
         # A burst may use the rate of ten seconds.
-        wait_until(lambda: len(ends) == 2)
+        eventually(lambda: len(ends) == 2)
         self.assertGreater(min(ends) - began, 2)
 
 

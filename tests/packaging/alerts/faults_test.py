@@ -8,7 +8,8 @@ import tempfile
 import unittest
 
 from alerts_test import RULES, metrics_of, promtool
-from cluster import Cluster, eventually
+from cluster import Cluster
+from waiting import eventually
 
 # Simulated duration of each cluster state.
 MINUTES = 10

@@ -11,8 +11,9 @@ import time
 import unittest
 
 from alerts_test import promtool
-from cluster import Cluster, eventually
+from cluster import Cluster
 from faults_test import scrape, series_of
+from waiting import eventually
 
 MINUTES = 60
 MINUTE_S = float(os.environ.get("CONCLAVE_QUIET_MINUTE_S", "0.5"))

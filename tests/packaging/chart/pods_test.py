@@ -12,7 +12,8 @@ import unittest
 import uuid
 
 from release import Release, new_secret
-from server_process import binary, wait_until
+from server_process import binary
+from waiting import eventually
 
 TOKENS = ("management-token", "agent-token", "metrics-token")
 
@@ -137,7 +138,7 @@ class Tokens(unittest.TestCase):
 
             restart(release, 0)
             restart(release, 1)
-            wait_until(has_new_token)
+            eventually(has_new_token)
             self.assertIn("Removed the permissions", release.run_job(RESTART_WAIT_SECONDS="0"))
             pod = release.pods[0]
             self.assertEqual(statuses(pod, old), [200, 403, 403])
@@ -214,7 +215,7 @@ class Federation(unittest.TestCase):
                 second.apply(datacenter="dc2", federation={
                     "enabled": True, "join": [first.pods[0].address], "primaryDatacenter": "dc1"})
                 second.start(0)
-                wait_until(lambda: statuses(second.pods[0], second.secret) == [200, 200, 200])
+                eventually(lambda: statuses(second.pods[0], second.secret) == [200, 200, 200])
                 self.assertEqual(first.pods[0].ask("/v1/kv/a?dc=dc2", method="PUT")[0], 200)
                 self.assertEqual(second.pods[0].ask("/v1/kv/a")[0], 200)
 
@@ -225,12 +226,12 @@ class Federation(unittest.TestCase):
             second.run_job()
             token = max(conclave(first.pods[0], "cluster", "link-token").split(), key=len)
             conclave(second.pods[0], "cluster", "link", token)
-            wait_until(lambda: statuses(second.pods[0], first.secret) == [200, 200, 200])
+            eventually(lambda: statuses(second.pods[0], first.secret) == [200, 200, 200])
             self.assertNotIn("Revoked", second.run_job() + first.run_job())
             old = replace_tokens(second)
             restart(second, 0)
             # Until then the Job fails, and Kubernetes runs it again.
-            wait_until(lambda: '"Local":true' in second.pods[0].ask("/v1/acl/token/self")[1])
+            eventually(lambda: '"Local":true' in second.pods[0].ask("/v1/acl/token/self")[1])
             second.run_job()
             self.assertEqual(statuses(second.pods[0], old), [403, 403, 403])
             for secret in (first.secret, second.secret):

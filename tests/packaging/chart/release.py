@@ -20,7 +20,8 @@ import urllib.request
 
 import yaml
 from node_process import NodeProcess
-from server_process import START_DEADLINE_S, binary, wait_until
+from server_process import binary
+from waiting import DEADLINE_S, eventually
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 CHART = ROOT / "packaging" / "helm"
@@ -116,7 +117,7 @@ class Pod:
         request = urllib.request.Request(f"https://{self.address}:8501{path}", method=method,
                                          headers={"X-Consul-Token": token})
         try:
-            with self.release.opener.open(request, timeout=START_DEADLINE_S) as answer:
+            with self.release.opener.open(request, timeout=DEADLINE_S) as answer:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()
@@ -124,7 +125,7 @@ class Pod:
             return 0, str(error)
 
     def await_ready(self):
-        wait_until(lambda: self.ask("/v1/agent/ready", "")[0] == 200)
+        eventually(lambda: self.ask("/v1/agent/ready", "")[0] == 200)
 
 
 class Release(contextlib.AbstractContextManager):

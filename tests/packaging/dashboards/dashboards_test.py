@@ -10,7 +10,8 @@ import re
 import unittest
 
 import prometheus
-from server_process import ServerProcess, free_port, wait_until
+from server_process import ServerProcess, free_port
+from waiting import eventually
 from zookeeper_client import connect
 
 DASHBOARDS = sorted((pathlib.Path(__file__).resolve().parents[3] / "packaging/grafana").glob("*"))
@@ -84,7 +85,7 @@ class Dashboards(unittest.TestCase):
 
             for server in instances:
                 fill(server, pool)
-                wait_until(lambda server=server: cluster_id(server))
+                eventually(lambda server=server: cluster_id(server))
             scraper.wait_for(lambda: results("count(rate(up[5m])) == 2", ""), lambda: "no scrapes")
             for server in instances:
                 scraper.wait_for(lambda server=server: not empty_panels(server),

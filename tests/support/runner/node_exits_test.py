@@ -10,7 +10,8 @@ import unittest
 RUNNER = pathlib.Path(__file__).with_name("run_test.py")
 PRELUDE = """
 import contextlib, os, resource, signal, node_process
-from server_process import ServerProcess, wait_until
+from server_process import ServerProcess
+from waiting import eventually
 resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 server = ServerProcess().start()
 def die(number):
@@ -32,7 +33,7 @@ IGNORES_SIGTERM = """
 node_process.STOP_DEADLINE_S = 0.1
 node = node_process.NodeProcess(["sh", "-c", "trap '' TERM; echo; exec sleep 600"],
                                 server.log_path.with_name("other"))
-wait_until(node.output)
+eventually(node.output)
 node.stop()
 """
 

@@ -15,7 +15,8 @@ import unittest
 
 from closed_server import CLOSED, MANAGER, ClosedServer
 from cluster import Cluster
-from server_process import STOP_DEADLINE_S, binary, free_port, wait_until
+from server_process import STOP_DEADLINE_S, binary, free_port
+from waiting import eventually
 
 # Every planted text contains this word.
 SECRET = "s3cret"
@@ -76,7 +77,7 @@ class DebugTest(unittest.TestCase):
         def count():
             return len(list(self.folder.glob("bundle/*/metrics.prom")))
         wanted = count() + more
-        wait_until(lambda: count() >= wanted)
+        eventually(lambda: count() >= wanted)
 
     def test_planted_secrets_are_not_in_the_bundle(self):
         web, closed = self.serve({}), f"127.0.0.1:{free_port()}"
@@ -118,7 +119,7 @@ class DebugTest(unittest.TestCase):
             server.signal(signal.SIGHUP)
             encoded = base64.b64encode(value.encode()).decode()
             logged = (encoded, "check=service:shop", f"{SECRET}-misplaced", f"{SECRET}-response")
-            wait_until(lambda: all(text in server.log() for text in logged))
+            eventually(lambda: all(text in server.log() for text in logged))
 
         files = {str(path.relative_to(self.folder / "bundle")): path.read_text()
                  for path in self.folder.glob("bundle/**/*.*")}

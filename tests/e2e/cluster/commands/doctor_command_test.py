@@ -13,8 +13,9 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import Cluster, eventually
-from server_process import START_DEADLINE_S, binary, free_address
+from cluster import Cluster
+from server_process import binary, free_address
+from waiting import DEADLINE_S, eventually
 
 HERE = ("-config=/nowhere",)
 
@@ -129,10 +130,10 @@ class OneServer(unittest.TestCase):
             screen = b""
             # The second frame is drawn over the first.
             while screen.count(b"\x1b[H") < 2:
-                self.assertTrue(select.select([master], [], [], START_DEADLINE_S)[0], screen)
+                self.assertTrue(select.select([master], [], [], DEADLINE_S)[0], screen)
                 screen += os.read(master, 65536)
             process.send_signal(signal.SIGINT)
-            self.assertEqual(process.wait(timeout=START_DEADLINE_S), 0)
+            self.assertEqual(process.wait(timeout=DEADLINE_S), 0)
             # Only cursor movement and clearing: no modes, colours or alternate screen.
             self.assertEqual(set(re.findall(rb"\x1b\[[^A-Za-z]*[A-Za-z]", screen)),
                              {b"\x1b[H", b"\x1b[K", b"\x1b[J"})

@@ -8,8 +8,9 @@ import unittest
 import urllib.parse
 import urllib.request
 
-from cluster import Cluster, eventually
-from server_process import START_DEADLINE_S, ServerProcess, binary, free_port, wait_until
+from cluster import Cluster
+from server_process import ServerProcess, binary, free_port
+from waiting import DEADLINE_S, eventually
 
 MANAGER = "6ae0405b-9e34-4665-b481-08e1d7a6addc"
 READS = ("keys", "key?key=a", "changes", "leases", "lease/ff")
@@ -25,7 +26,7 @@ def call(port, path, token="", **body):
         f"http://127.0.0.1:{port}/v3/{path}", json.dumps(body, default=encoded).encode(),
         {"Authorization": token} if token else {})
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with opener.open(request, timeout=START_DEADLINE_S) as response:
+    with opener.open(request, timeout=DEADLINE_S) as response:
         return json.load(response)
 
 
@@ -146,7 +147,7 @@ class EtcdView(unittest.TestCase):
                 return view(server, "status", MANAGER).status == 200
             except OSError:
                 return False
-        wait_until(is_ready)
+        eventually(is_ready)
         fill(port, MANAGER)
 
         def token(name, rules):

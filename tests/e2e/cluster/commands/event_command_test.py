@@ -10,8 +10,9 @@ import tempfile
 import threading
 import unittest
 
-from cluster import Cluster, eventually
-from server_process import START_DEADLINE_S, ServerProcess, binary, wait_until
+from cluster import Cluster
+from server_process import ServerProcess, binary
+from waiting import DEADLINE_S, eventually
 
 
 class EventCommand(unittest.TestCase):
@@ -53,14 +54,14 @@ class EventCommand(unittest.TestCase):
             lines = seen.read_text().splitlines() if seen.exists() else []
             return [[one["Payload"] for one in json.loads(line)] for line in lines]
 
-        wait_until(lambda: payloads() == [[]])
+        eventually(lambda: payloads() == [[]])
         self.server.run("event", "-name=deploy", "1")
-        wait_until(lambda: payloads() == [[], ["MQ=="]])
+        eventually(lambda: payloads() == [[], ["MQ=="]])
         self.server.run("event", "-name=other", "x")
         self.server.run("event", "-name=deploy", "2")
-        wait_until(lambda: payloads() == [[], ["MQ=="], ["Mg=="]])
+        eventually(lambda: payloads() == [[], ["MQ=="], ["Mg=="]])
         process.send_signal(signal.SIGTERM)
-        self.assertEqual(process.wait(timeout=START_DEADLINE_S), 0)
+        self.assertEqual(process.wait(timeout=DEADLINE_S), 0)
 
     def test_what_makes_no_sense_is_refused(self):
         for words, sentence in (
@@ -163,9 +164,9 @@ class EventsOfACluster(unittest.TestCase):
             for _ in range(2):
                 agent.start()
                 expected.append([])
-                wait_until(lambda: calls() == expected)
+                eventually(lambda: calls() == expected)
                 expected.append([self.fire(server, "-name=deploy")])
-                wait_until(lambda: calls() == expected)
+                eventually(lambda: calls() == expected)
                 agent.stop()
                 self.fire(server, "-name=deploy")
 

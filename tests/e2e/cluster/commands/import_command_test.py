@@ -8,7 +8,8 @@ import signal
 import subprocess
 import unittest
 
-from server_process import ServerProcess, binary, wait_until
+from server_process import ServerProcess, binary
+from waiting import eventually
 
 
 class OldServer(ServerProcess):
@@ -67,7 +68,7 @@ class Import(unittest.TestCase):
         self.old.put("/v1/kv/app/000", "changed")
         self.old.put("/v1/kv/later", "new")
         self.old.request("DELETE", "/v1/kv/app/001")
-        wait_until(lambda: (self.value("app/000"), self.value("later"), self.value("app/001"))
+        eventually(lambda: (self.value("app/000"), self.value("later"), self.value("app/001"))
                    == (b"changed", b"new", None))
         self.new.put("/v1/kv/mine", "1")
         process.send_signal(signal.SIGINT)

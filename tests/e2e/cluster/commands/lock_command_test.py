@@ -7,7 +7,8 @@ import subprocess
 import tempfile
 import unittest
 
-from server_process import START_DEADLINE_S, ServerProcess, binary, wait_until
+from server_process import ServerProcess, binary
+from waiting import DEADLINE_S, eventually
 
 LOCK_FLAGS = 3304740253564472344
 SEMAPHORE_FLAGS = 16210313421097356768
@@ -48,7 +49,7 @@ class LockCommand(unittest.TestCase):
             start_new_session=True,  # Without a terminal, wherever the test runs.
             env={**os.environ, "CONSUL_HTTP_ADDR": (server or self.server).address},
         )
-        self.addCleanup(process.communicate, timeout=START_DEADLINE_S)
+        self.addCleanup(process.communicate, timeout=DEADLINE_S)
         self.addCleanup(process.kill)
         return process
 
@@ -57,7 +58,7 @@ class LockCommand(unittest.TestCase):
         started = self.path("started-" + prefix.replace("/", "-"))
         process = self.begin(*flags, prefix, f"echo $$ > {started}; exec sleep 1000",
                              server=server)
-        wait_until(lambda: started.exists() and started.read_text().strip())
+        eventually(lambda: started.exists() and started.read_text().strip())
         child = int(started.read_text())
         self.addCleanup(end, child)
         return process, child
@@ -141,9 +142,9 @@ class LockCommand(unittest.TestCase):
     def test_a_signal_while_it_waits_ends_it(self):
         holder, _ = self.holder("wait")
         waiting = self.begin("-name=waiting", "wait", "echo ran")
-        wait_until(lambda: self.sessions("waiting"))
+        eventually(lambda: self.sessions("waiting"))
         waiting.send_signal(signal.SIGINT)
-        output, errors = waiting.communicate(timeout=START_DEADLINE_S)
+        output, errors = waiting.communicate(timeout=DEADLINE_S)
         self.assertEqual((waiting.returncode, output), (1, ""))
         self.assertIn("Shutdown triggered or timeout during lock acquisition\n", errors)
         self.assertEqual(self.sessions("waiting"), [])
@@ -153,7 +154,7 @@ class LockCommand(unittest.TestCase):
     def test_a_signal_ends_the_child_and_gives_the_lock_back(self):
         process, child = self.holder("signal")
         process.send_signal(signal.SIGTERM)
-        _, errors = process.communicate(timeout=START_DEADLINE_S)
+        _, errors = process.communicate(timeout=DEADLINE_S)
         self.assertEqual(process.returncode, 0)
         self.assertIn("Error running handler: signal: terminated\n", errors)
         self.assertRaises(ProcessLookupError, os.kill, child, 0)
@@ -165,9 +166,9 @@ class LockCommand(unittest.TestCase):
             "-child-exit-code", "usr1",
             f"trap 'echo usr1 > {seen}; exit 0' USR1; touch {ready};"
             " while :; do sleep 0.05; done")
-        wait_until(ready.exists)
+        eventually(ready.exists)
         process.send_signal(signal.SIGUSR1)
-        self.assertEqual(process.wait(timeout=START_DEADLINE_S), 0)
+        self.assertEqual(process.wait(timeout=DEADLINE_S), 0)
         self.assertEqual(seen.read_text(), "usr1\n")
 
     def test_a_child_without_its_lock_is_told_to_end_and_then_killed(self):
@@ -175,10 +176,10 @@ class LockCommand(unittest.TestCase):
         process = self.begin(
             "-verbose", "-child-exit-code", "lost",
             f"trap 'echo told > {told}' TERM; touch {ready}; while :; do sleep 0.05; done")
-        wait_until(ready.exists)
+        eventually(ready.exists)
         session = self.lock_key("lost")["Session"]
         self.server.put("/v1/session/destroy/" + session)
-        output, errors = process.communicate(timeout=START_DEADLINE_S)
+        output, errors = process.communicate(timeout=DEADLINE_S)
         self.assertEqual(process.returncode, 2)
         self.assertEqual(told.read_text(), "told\n")
         self.assertIn("Lock lost, killing child: ", output)
@@ -190,7 +191,7 @@ class LockCommand(unittest.TestCase):
         self.addCleanup(server.close)
         process, child = self.holder("gone", server, "-monitor-retry=0")
         server.kill()
-        process.wait(timeout=START_DEADLINE_S)
+        process.wait(timeout=DEADLINE_S)
         self.assertRaises(ProcessLookupError, os.kill, child, 0)
         self.assertEqual(process.returncode, 1)
         self.assertIn("Lock release failed: ", process.stderr.read())
@@ -247,10 +248,10 @@ class LockCommand(unittest.TestCase):
         waiting = []
         for number in range(4):
             waiting.append(self.begin("-fair", "order", f"echo {number} >> {journal}"))
-            wait_until(lambda: self.server.get("/v1/lock/order").json()["Waiting"] == len(waiting))
+            eventually(lambda: self.server.get("/v1/lock/order").json()["Waiting"] == len(waiting))
         process.send_signal(signal.SIGTERM)
         for one in waiting:
-            self.assertEqual(one.wait(timeout=START_DEADLINE_S), 0)
+            self.assertEqual(one.wait(timeout=DEADLINE_S), 0)
         self.assertEqual(journal.read_text().split(), ["0", "1", "2", "3"])
 
     def test_the_lock_is_held_until_all_that_the_shell_has_started_has_ended(self):
@@ -263,9 +264,9 @@ class LockCommand(unittest.TestCase):
                              ("-pass-stdin", signal.SIGTERM)):
             journal.write_text("")
             process = self.begin(flag, "group", f"sh {script}; true")
-            wait_until(journal.read_text)
+            eventually(journal.read_text)
             process.send_signal(number)
-            process.wait(timeout=START_DEADLINE_S)
+            process.wait(timeout=DEADLINE_S)
             self.assertEqual(journal.read_text().split(), ["began", "ended"], flag)
 
     def test_with_fair_a_child_that_loses_its_lock_is_ended(self):
@@ -273,7 +274,7 @@ class LockCommand(unittest.TestCase):
         fence = self.server.get("/v1/lock/taken").json()["Holders"][0]["Fence"]
         self.assertEqual(self.server.request("DELETE", f"/v1/lock/taken?fence={fence}&all").text(),
                          "true")
-        self.assertEqual(process.wait(timeout=START_DEADLINE_S), 125)
+        self.assertEqual(process.wait(timeout=DEADLINE_S), 125)
         self.assertRaises(ProcessLookupError, os.kill, child, 0)
 
 

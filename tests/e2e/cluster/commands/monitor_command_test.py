@@ -9,7 +9,8 @@ import signal
 import subprocess
 import unittest
 
-from server_process import START_DEADLINE_S, ServerProcess, binary
+from server_process import ServerProcess, binary
+from waiting import DEADLINE_S
 
 
 class MonitorCommand(unittest.TestCase):
@@ -32,7 +33,7 @@ class MonitorCommand(unittest.TestCase):
         return process.stdout.readline()
 
     def connect(self, target):
-        connection = http.client.HTTPConnection(self.server.address, timeout=START_DEADLINE_S)
+        connection = http.client.HTTPConnection(self.server.address, timeout=DEADLINE_S)
         self.addCleanup(connection.close)
         connection.request("GET", target)
         return connection.getresponse()
@@ -62,13 +63,13 @@ class MonitorCommand(unittest.TestCase):
         self.server.run("reload")
         self.assertTrue(any("[INFO]  agent: Reloading" in line for line in process.stdout))
         process.send_signal(signal.SIGINT)
-        self.assertEqual(process.wait(timeout=START_DEADLINE_S), 0)
+        self.assertEqual(process.wait(timeout=DEADLINE_S), 0)
 
     def test_the_end_of_the_agent_is_an_error(self):
         process = self.begin()
         self.first_line(process)
         self.assertEqual(self.server.stop(), 1)
-        shown, _ = process.communicate(timeout=START_DEADLINE_S)
+        shown, _ = process.communicate(timeout=DEADLINE_S)
         self.assertEqual(process.returncode, 1)
         self.assertTrue(("\n" + shown).count("\n\nRemote side ended the monitor! "), shown)
 

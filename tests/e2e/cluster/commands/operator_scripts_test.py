@@ -9,8 +9,9 @@ import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from server_process import ServerProcess
+from waiting import eventually
 
 CONSUL_SNAPSHOT = str(pathlib.Path(__file__).resolve().parents[1] / "consul-1.12.5" / "state.snap")
 KEYS = {"app/db/host": b"h", "app/db/port": b"\xff\x00", "app/web": b"w" * 5000, "top": b""}

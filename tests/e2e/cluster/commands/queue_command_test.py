@@ -9,7 +9,8 @@ import time
 import unittest
 
 from cluster import Cluster
-from server_process import START_DEADLINE_S, ServerProcess, binary, wait_until
+from server_process import ServerProcess, binary
+from waiting import DEADLINE_S, eventually
 
 
 class QueueCommands(unittest.TestCase):
@@ -26,7 +27,7 @@ class QueueCommands(unittest.TestCase):
     def begin(self, *words):
         process = subprocess.Popen([binary(), *words], stdout=subprocess.PIPE, text=True,
                                    env={**os.environ, "CONSUL_HTTP_ADDR": self.server.address})
-        self.addCleanup(process.communicate, timeout=START_DEADLINE_S)
+        self.addCleanup(process.communicate, timeout=DEADLINE_S)
         self.addCleanup(process.kill)
         return process
 
@@ -63,7 +64,7 @@ class QueueCommands(unittest.TestCase):
                                    headers={"X-Conclave-Request-Id": "twice"})
         with concurrent.futures.ThreadPoolExecutor(2) as attempts:
             both = [attempts.submit(take), attempts.submit(take)]
-            wait_until(lambda: "\nconsul_http_queries_blocking 2\n"
+            eventually(lambda: "\nconsul_http_queries_blocking 2\n"
                        in self.server.get("/metrics").text())
             self.server.put("/v1/queue/twice", "task")
         self.assertEqual([one.result().text() for one in both], ["task", "task"])
@@ -85,7 +86,7 @@ class QueueCommands(unittest.TestCase):
         self.assertEqual(self.run_one("queue", "take", "killed", "cat")[0], 124)
         worker.kill()
         # The pipe stays open until the command exits.
-        worker.communicate(timeout=START_DEADLINE_S)
+        worker.communicate(timeout=DEADLINE_S)
         self.assertEqual(self.run_one("queue", "take", "-wait=30s", "killed", "cat"), (0, "task"))
 
     def test_a_task_whose_command_was_stopped_is_not_done(self):
@@ -94,7 +95,7 @@ class QueueCommands(unittest.TestCase):
                             "trap 'exit 0' TERM; echo began; while :; do sleep 0.1; done")
         worker.stdout.readline()
         worker.terminate()
-        worker.wait(START_DEADLINE_S)
+        worker.wait(DEADLINE_S)
         self.assertEqual(self.run_one("queue", "take", "stopped", "cat"), (0, "task"))
 
     def test_a_stopped_worker_kills_a_child_in_its_own_process_group(self):
@@ -104,7 +105,7 @@ class QueueCommands(unittest.TestCase):
         worker.stdout.readline()
         worker.terminate()
         # The pipe stays open until the command exits.
-        self.assertEqual(worker.communicate(timeout=START_DEADLINE_S)[0], "")
+        self.assertEqual(worker.communicate(timeout=DEADLINE_S)[0], "")
 
     def test_a_name_that_collides_with_another_route_is_refused(self):
         self.run_one("queue", "put", "named", "task")
@@ -124,9 +125,9 @@ class QueueCommands(unittest.TestCase):
     def test_a_leader_publishes_its_value(self):
         self.assertEqual(self.run_one("elect", "shop"), (2, ""))
         leader = self.begin("elect", "-value=here", "shop", "exec sleep 1000")
-        wait_until(lambda: self.run_one("elect", "shop") == (0, "here\n"))
+        eventually(lambda: self.run_one("elect", "shop") == (0, "here\n"))
         leader.terminate()
-        leader.wait(START_DEADLINE_S)
+        leader.wait(DEADLINE_S)
         self.assertEqual(self.run_one("elect", "shop"), (2, ""))
 
     def test_a_limit_caps_concurrency(self):
@@ -138,7 +139,7 @@ class QueueCommands(unittest.TestCase):
         fence = self.server.put("/v1/lock/restart?limit=1&ttl=1h").text().strip()
         worker = self.begin("queue", "take", "-wait=2m", "restart", "cat")
         limited = self.begin("limit", "-timeout=2m", "restart", "echo ran")
-        wait_until(lambda: self.server.get("/v1/lock/restart").json()["Waiting"] == 1)
+        eventually(lambda: self.server.get("/v1/lock/restart").json()["Waiting"] == 1)
         time.sleep(3)  # An error within the first second is not retried.
         self.server.stop()
         self.server.start()

@@ -3,8 +3,8 @@
 import subprocess
 import unittest
 
-from cluster import eventually
 from server_process import ServerProcess, binary, free_port
+from waiting import eventually
 
 
 class WithAnAgent(unittest.TestCase):

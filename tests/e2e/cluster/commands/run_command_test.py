@@ -12,7 +12,8 @@ import urllib.request
 
 from closed_server import ClosedServer
 from node_process import SANITIZER_WORDS
-from server_process import START_DEADLINE_S, ServerProcess, binary, free_port, wait_until
+from server_process import ServerProcess, binary, free_port
+from waiting import DEADLINE_S, eventually
 
 # Serves the files of its folder, so /ready succeeds while that file exists. It leaves a file for
 # each signal, and exits with 7 on SIGTERM. While `flaky` exists, two of three requests fail.
@@ -56,7 +57,7 @@ class Wrapped:
         test.addCleanup(lambda: test.assertFalse(any(map(self.said, SANITIZER_WORDS))))
         test.addCleanup(self.process.wait)
         test.addCleanup(self.process.kill)
-        wait_until(lambda: self.has("started"))
+        eventually(lambda: self.has("started"))
 
     def create(self, name):
         (self.folder / name).touch()
@@ -73,10 +74,10 @@ class Wrapped:
 
     def signal_until(self, holds, number=signal.SIGTERM):
         """Repeats the signal, because the wrapper takes two in quick succession for one."""
-        wait_until(lambda: holds() or self.process.send_signal(number))
+        eventually(lambda: holds() or self.process.send_signal(number))
 
     def exit_code(self):
-        return self.process.wait(START_DEADLINE_S)
+        return self.process.wait(DEADLINE_S)
 
 
 class Run(unittest.TestCase):
@@ -102,7 +103,7 @@ class Run(unittest.TestCase):
                 for one in self.instances()]
 
     def await_state(self, app, *statuses):
-        wait_until(lambda: self.states() == [(app.port, *statuses)])
+        eventually(lambda: self.states() == [(app.port, *statuses)])
 
     def test_an_instance_follows_its_check_and_drains_before_it_stops(self):
         app = self.start("-tag=v2", "-meta=team=a", "-zone=z1", "-weight=5", ready=False)
@@ -122,10 +123,10 @@ class Run(unittest.TestCase):
         app.create("ready")
         self.await_state(app, "passing")
         app.process.send_signal(signal.SIGHUP)
-        wait_until(lambda: app.has("SIGHUP"))
+        eventually(lambda: app.has("SIGHUP"))
 
         app.process.terminate()
-        wait_until(lambda: app.said("Draining"))
+        eventually(lambda: app.said("Draining"))
         self.assertEqual(self.states(), [(app.port, "maintenance", "passing")])
         self.assertTrue(app.serves())
         app.create("stubborn")
@@ -140,7 +141,7 @@ class Run(unittest.TestCase):
         old.process.terminate()
         self.await_state(old, "maintenance", "passing")
         old.process.kill()
-        wait_until(lambda: old.has("SIGTERM"))
+        eventually(lambda: old.has("SIGTERM"))
         new = self.start("-drain=100ms", ready=False, port=old.port)
         self.await_state(new, "critical")
         new.create("ready")
@@ -152,12 +153,12 @@ class Run(unittest.TestCase):
         app = self.start("-check-timeout=5m")
         self.await_state(app, "passing")
         app.create("flaky")
-        wait_until(lambda: (app.folder / "flaky").stat().st_size > 6)
+        eventually(lambda: (app.folder / "flaky").stat().st_size > 6)
         self.assertEqual((app.said("is critical"), self.states()), (False, [(app.port, "passing")]))
 
     def test_status_changes_are_counted_for_each_service(self) -> None:
         self.await_state(self.start(), "passing")
-        wait_until(lambda: f'{{check="conclave run {self.service}"}}'
+        eventually(lambda: f'{{check="conclave run {self.service}"}}'
                    in self.server.get("/metrics").text())
 
     def test_the_stop_signal_begins_a_drain(self) -> None:
@@ -191,18 +192,18 @@ class Run(unittest.TestCase):
             self.await_state(new, "passing")
             self.server.rotate(file)
             new.process.terminate()
-            wait_until(lambda: not self.instances())
+            eventually(lambda: not self.instances())
 
     def test_old_wrappers_leave_their_successor_alone(self):
         draining = self.start("-id=shared")
         self.await_state(draining, "passing")
         draining.process.terminate()
-        wait_until(lambda: draining.said("Draining"))
+        eventually(lambda: draining.said("Draining"))
         running = self.start("-id=shared", "-ttl=3s", "-drain=0")
         self.await_state(running, "passing")
         newest = self.start("-id=shared")
         self.await_state(newest, "passing")
-        wait_until(lambda: running.said("taken over"))
+        eventually(lambda: running.said("taken over"))
         running.process.terminate()
         draining.signal_until(lambda: draining.has("SIGTERM"))
         self.assertEqual(running.exit_code(), 7)
@@ -215,8 +216,8 @@ class Run(unittest.TestCase):
             [binary(), *flags, "--", "sh", "-c", "read code; exit $code"], stdin=subprocess.PIPE,
             stderr=subprocess.DEVNULL, env={**os.environ, "CONSUL_HTTP_ADDR": self.server.address})
         self.addCleanup(wrapper.kill)
-        wait_until(lambda: self.states() == [(0, "passing")])
-        wrapper.communicate(b"3\n", START_DEADLINE_S)
+        eventually(lambda: self.states() == [(0, "passing")])
+        wrapper.communicate(b"3\n", DEADLINE_S)
         self.assertEqual((wrapper.returncode, self.instances()), (3, []))
         self.assertEqual(self.server.run(*flags, "--", "/no/such/program").returncode, 127)
         refused = self.server.run(*flags, "-port=x", "--", "echo", "started")
@@ -228,9 +229,9 @@ class Run(unittest.TestCase):
         server = ServerProcess()
         self.addCleanup(server.close)
         app = self.start("-ttl=3s", "-drain=0", "-catalog-timeout=200ms", address=server.address)
-        wait_until(lambda: app.said("connection refused"))
+        eventually(lambda: app.said("connection refused"))
         server.start()
-        wait_until(lambda: server.get(f"/v1/health/service/{self.service}?passing").json())
+        eventually(lambda: server.get(f"/v1/health/service/{self.service}?passing").json())
         server.signal(signal.SIGSTOP)
         self.addCleanup(server.signal, signal.SIGCONT)
         self.assertTrue(app.serves())

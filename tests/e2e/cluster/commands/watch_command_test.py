@@ -8,7 +8,8 @@ import subprocess
 import tempfile
 import unittest
 
-from server_process import START_DEADLINE_S, ServerProcess, binary, wait_until
+from server_process import ServerProcess, binary
+from waiting import DEADLINE_S, eventually
 
 
 class WatchCommand(unittest.TestCase):
@@ -68,32 +69,32 @@ class WatchCommand(unittest.TestCase):
         seen, indexes = self.path("seen"), self.path("indexes")
         process = self.begin("-type=key", "-key=k",
                              f"cat >> {seen}; echo $CONSUL_INDEX >> {indexes}")
-        wait_until(lambda: len(self.lines(indexes)) == 1)
+        eventually(lambda: len(self.lines(indexes)) == 1)
         self.assertEqual(self.lines(seen), ["null"])
         self.server.put("/v1/kv/k", "1")
-        wait_until(lambda: len(self.lines(indexes)) == 2)
+        eventually(lambda: len(self.lines(indexes)) == 2)
         self.server.put("/v1/kv/unrelated", "x")
         self.server.put("/v1/kv/k", "1")
         self.server.put("/v1/kv/k", "2")
-        wait_until(lambda: len(self.lines(indexes)) == 3)
+        eventually(lambda: len(self.lines(indexes)) == 3)
         values = [json.loads(line)["Value"] for line in self.lines(seen)[1:]]
         self.assertEqual(values, ["MQ==", "Mg=="])
         modified = [json.loads(line)["ModifyIndex"] for line in self.lines(seen)[1:]]
         self.assertEqual([int(line) for line in self.lines(indexes)[1:]], modified)
         process.send_signal(signal.SIGTERM)
-        self.assertEqual(process.wait(timeout=START_DEADLINE_S), 0)
+        self.assertEqual(process.wait(timeout=DEADLINE_S), 0)
 
     def test_it_goes_on_when_the_agent_comes_back(self):
         seen = self.path("seen")
         process = self.begin("-type=keyprefix", "-prefix=p/", f"cat >> {seen}")
-        wait_until(lambda: self.lines(seen) == ["null"])
+        eventually(lambda: self.lines(seen) == ["null"])
         self.server.kill()
         self.server.start()
         self.server.put("/v1/kv/p/k", "after")
-        wait_until(lambda: len(self.lines(seen)) == 2)
+        eventually(lambda: len(self.lines(seen)) == 2)
         self.assertEqual(json.loads(self.lines(seen)[1])[0]["Key"], "p/k")
         process.send_signal(signal.SIGINT)
-        _, errors = process.communicate(timeout=START_DEADLINE_S)
+        _, errors = process.communicate(timeout=DEADLINE_S)
         self.assertEqual(process.returncode, 0)
         self.assertIn("Watch (type: keyprefix) errored: ", errors)
 
@@ -111,9 +112,9 @@ class WatchCommand(unittest.TestCase):
             "-type=nodes",
             f"trap 'echo told > {told}; exit 1' TERM; touch {ready};"
             " while :; do sleep 0.05; done")
-        wait_until(ready.exists)
+        eventually(ready.exists)
         process.send_signal(signal.SIGTERM)
-        self.assertEqual(process.wait(timeout=START_DEADLINE_S), 0)
+        self.assertEqual(process.wait(timeout=DEADLINE_S), 0)
         self.assertEqual(told.read_text(), "told\n")
 
 

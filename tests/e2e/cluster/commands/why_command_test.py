@@ -7,9 +7,9 @@ import uuid
 from collections.abc import Callable
 from typing import Any
 
-from cluster import eventually
 from datacenters import Datacenters
 from server_process import ServerProcess, free_port
+from waiting import eventually
 
 ROOT, APP, LOST = (str(uuid.UUID(int=n << 100)) for n in (1, 2, 3))
 APP_RULES = ('service "half" { policy = "read" } key_prefix "shop/" { policy = "read" } '

@@ -7,9 +7,9 @@ import subprocess
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import eventually
 from hosts import HostCluster, enter_own_network
 from lock_client import LockClient
+from waiting import eventually
 
 
 class ThreeServersAndAnAgent(unittest.TestCase):

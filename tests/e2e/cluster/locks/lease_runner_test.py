@@ -12,8 +12,9 @@ import tempfile
 import time
 import unittest
 
-from cluster import Cluster, eventually
-from server_process import START_DEADLINE_S, ServerProcess, binary, wait_until
+from cluster import Cluster
+from server_process import ServerProcess, binary
+from waiting import DEADLINE_S, eventually
 
 RUNNERS = ("lock", "lock -n=2", "lock -fair", "elect", "once -per=366d", "limit -per=1h",
            "queue take")
@@ -50,11 +51,11 @@ class Job:
 
     def child(self):
         """Waits until the script has written its PID."""
-        wait_until(lambda: self.file.exists() and self.file.read_text().strip())
+        eventually(lambda: self.file.exists() and self.file.read_text().strip())
         return int(self.file.read_text())
 
     def end(self):
-        output = self.process.communicate(timeout=START_DEADLINE_S)[0]
+        output = self.process.communicate(timeout=DEADLINE_S)[0]
         return self.process.returncode, output.strip()
 
 
@@ -99,7 +100,7 @@ class OneServer(JobTest):
     def test_the_command_ends_when_its_runner_is_killed(self):
         for job in self.start_all(self.server, "echo $$ > $0; exec sleep 1000"):
             job.process.kill()
-            wait_until(lambda job=job: not is_running(job.child()))
+            eventually(lambda job=job: not is_running(job.child()))
 
     def test_a_stopped_command_gets_the_whole_grace_period(self):
         jobs = self.start_all(
@@ -121,7 +122,7 @@ class OneServer(JobTest):
                   "-ttl=8s")
         job.child()
         job.process.send_signal(signal.SIGTERM)
-        wait_until((self.folder / "told").exists)
+        eventually((self.folder / "told").exists)
         fence = self.server.get(f"/v1/lock/{job.name}").json()["Holders"][0]["Fence"]
         self.server.delete(f"/v1/lock/{job.name}?fence={fence}")
         self.assertEqual(job.end()[0], 125)
@@ -142,7 +143,7 @@ class OneServer(JobTest):
         self.server.put(color, "red")
         then = self.server.get(color).index()
         second = Job(self, self.server, "lock -n=2", WORK)
-        wait_until(lambda: len(holders()) == 2)
+        eventually(lambda: len(holders()) == 2)
         self.server.put(color, "oops")
         self.assertEqual(self.server.put(f"/v1/history/undo/{first.name}/?to={then}").json(), 1)
         self.assertEqual((len(holders()), self.server.get(f"{color}?raw").text()), (2, "red"))
@@ -157,7 +158,7 @@ class ConnectionLimits(JobTest):
 
     def ask(self, target):
         """Sends a request on a new connection, which stays open."""
-        connection = http.client.HTTPConnection(self.server.address, timeout=START_DEADLINE_S)
+        connection = http.client.HTTPConnection(self.server.address, timeout=DEADLINE_S)
         self.addCleanup(connection.close)
         connection.request("GET", target)
         return connection

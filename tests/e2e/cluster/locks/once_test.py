@@ -5,7 +5,7 @@ import unittest
 import zoneinfo
 
 from scripted import ScriptedTest
-from server_process import wait_until
+from waiting import eventually
 
 # Long enough that no period ends during a test: the next one starts in half a year.
 YEAR_S = 366 * 24 * 3600
@@ -87,9 +87,9 @@ class Once(ScriptedTest):
                     if line.startswith('conclave_once_missed_periods{name="missed"}')]
 
         self.shell("conclave once -per 1s missed -- true")
-        wait_until(lambda: sum(shown()) >= 2)
+        eventually(lambda: sum(shown()) >= 2)
         self.assertEqual(self.shell("conclave once -forget missed")[0], 0)
-        wait_until(lambda: not any(value > 0 for value in shown()))
+        eventually(lambda: not any(value > 0 for value in shown()))
         self.assertEqual(self.server.get("/v1/once/missed").status, 404)
 
     def test_a_restore_does_not_make_a_period_run_twice(self):

@@ -10,8 +10,9 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import Cluster, eventually
-from server_process import START_DEADLINE_S, binary, wait_until
+from cluster import Cluster
+from server_process import binary
+from waiting import DEADLINE_S, eventually
 
 
 class ClusterTest(unittest.TestCase):
@@ -27,7 +28,7 @@ class ClusterTest(unittest.TestCase):
     def begin(self, member, *words):
         process = subprocess.Popen([binary(), *words], stdout=subprocess.PIPE, text=True,
                                    env={**os.environ, "CONSUL_HTTP_ADDR": member.address})
-        self.addCleanup(process.communicate, timeout=START_DEADLINE_S)
+        self.addCleanup(process.communicate, timeout=DEADLINE_S)
         self.addCleanup(process.kill)
         return process
 
@@ -43,7 +44,7 @@ class ThroughAnAgent(ClusterTest):
         first = self.begin(self.agent, *words,
                            f"trap 'sleep 1; echo ended >> {self.journal}; exit' TERM; "
                            f"echo first >> {self.journal}; while :; do sleep 0.1; done")
-        wait_until(self.journal.read_text)
+        eventually(self.journal.read_text)
         second = self.begin(self.server, *words, f"echo second >> {self.journal}")
         harm(self.agent)
         self.assertEqual((first.wait(120), second.wait(120)), (125, 0))
@@ -61,9 +62,9 @@ class ThroughAnAgent(ClusterTest):
         worker = self.begin(self.agent, "queue", "take", "-lease=4s", "q",
                             "kill -STOP $PPID; echo $$; exec sleep 1000")
         state = pathlib.Path(f"/proc/{int(worker.stdout.readline())}/stat")
-        wait_until(lambda: state.read_text().split()[2] == "Z")
+        eventually(lambda: state.read_text().split()[2] == "Z")
         worker.send_signal(signal.SIGCONT)
-        self.assertEqual(worker.wait(START_DEADLINE_S), 125)
+        self.assertEqual(worker.wait(DEADLINE_S), 125)
 
     def test_lock_granted_after_its_ttl_starts_no_command(self):
         def look():
@@ -71,18 +72,18 @@ class ThroughAnAgent(ClusterTest):
 
         first = int(self.server.put("/v1/lock/late?ttl=1h").text())
         late = self.begin(self.agent, "lock", "-fair", "late", "echo started")
-        wait_until(lambda: look()["Waiting"] == 1)
+        eventually(lambda: look()["Waiting"] == 1)
         late.send_signal(signal.SIGSTOP)
         self.server.delete(f"/v1/lock/late?fence={first}")
         eventually(lambda: not look()["Holders"], "its time does not end", self.cluster)
         late.send_signal(signal.SIGCONT)
-        self.assertEqual(late.communicate(timeout=START_DEADLINE_S), ("", None))
+        self.assertEqual(late.communicate(timeout=DEADLINE_S), ("", None))
         self.assertEqual(late.returncode, 125)
 
     def test_a_waiting_worker_gets_its_task(self):
         worker = self.begin(self.agent, "queue", "take", "-wait=1m", "q", "cat")
         self.assertEqual(self.server.put("/v1/queue/q", "work").status, 200)
-        self.assertEqual(worker.communicate(timeout=START_DEADLINE_S), ("work", None))
+        self.assertEqual(worker.communicate(timeout=DEADLINE_S), ("work", None))
         self.assertEqual(self.agent.get("/v1/queues").json(), [])
 
     def test_conditional_reads_wait_for_the_requested_time(self):

@@ -6,14 +6,15 @@ import socket
 import time
 import unittest
 
-from cluster import CHANGE_DEADLINE_S, Cluster, eventually
+from cluster import Cluster
+from waiting import DEADLINE_S, eventually
 
 
 class Client:
     """Holds a lock for as long as it is connected."""
 
     def __init__(self, member, lock, wait="10m"):
-        self.connection = http.client.HTTPConnection(member.address, timeout=2 * CHANGE_DEADLINE_S)
+        self.connection = http.client.HTTPConnection(member.address, timeout=2 * DEADLINE_S)
         self.connection.request("PUT", f"/v1/lock/{lock}?wait={wait}")
         self.answer = None
 

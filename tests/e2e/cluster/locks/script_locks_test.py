@@ -6,14 +6,14 @@ import unittest
 
 from lock_client import LockClient
 from scripted import ScriptedTest
-from server_process import wait_until
+from waiting import eventually
 
 
 class Requests(ScriptedTest):
     def waiter(self, target):
         client = LockClient(self.server.address, f"/v1/lock/{target}")
         self.addCleanup(client.close)
-        wait_until(lambda: self.server.get(f"/v1/lock/{target.partition('?')[0]}").json()["Queue"])
+        eventually(lambda: self.server.get(f"/v1/lock/{target.partition('?')[0]}").json()["Queue"])
         return client
 
     def test_a_malformed_request_fails_and_takes_no_lock(self):
@@ -186,7 +186,7 @@ class Restore(ScriptedTest):
             trap "sleep 2; echo ended >> log; exit" TERM; echo first >> log; sleep 100 & wait'""")
         self.words_in("log")
         second = self.begin("exec conclave lock -fair job -- sh -c 'echo second >> log'")
-        wait_until(lambda: self.server.get("/v1/lock/job").json()["Waiting"])
+        eventually(lambda: self.server.get("/v1/lock/job").json()["Waiting"])
         fence = self.server.put("/v1/lock/timed?ttl=1h").json()
         self.shell("conclave snapshot restore backup.snap")
         self.assertEqual((self.end(first)[0], self.end(second)[0]), (125, 0))
@@ -202,7 +202,7 @@ class UnderRequestLimits(ScriptedTest):
 
     def test_renewals_are_not_rate_limited_and_commands_retry(self):
         fence = self.server.put("/v1/lock/a?ttl=1m").json()
-        wait_until(lambda: self.server.put("/v1/kv/other").status == 429)
+        eventually(lambda: self.server.put("/v1/kv/other").status == 429)
         for _ in range(5):
             self.assert_answer(self.server.put(f"/v1/lock/a/renew?fence={fence}"), 200)
         self.assertEqual(self.shell("conclave lock -fair b -- echo finished"), (0, "finished"))

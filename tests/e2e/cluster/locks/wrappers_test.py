@@ -17,8 +17,9 @@ from collections.abc import Callable
 from closed_server import ClosedServer
 from lease_runner_test import is_running
 from scripted import ScriptedTest
-from server_process import binary, free_port, wait_until
+from server_process import binary, free_port
 from terminal_shell import CTRL_C, CTRL_Z, TerminalShell
+from waiting import eventually
 
 
 @dataclasses.dataclass(frozen=True)
@@ -167,7 +168,7 @@ class InScripts(WrapperTest):
         self.assertTrue(self.is_held())
         self.finish()
         self.assertEqual(self.end(job), (0, ""))
-        wait_until(lambda: not self.is_held())
+        eventually(lambda: not self.is_held())
 
     @for_each(*HOLDERS, LIMIT)
     def test_daemons_and_the_callers_children_are_left_alone(self, line: str) -> None:
@@ -262,7 +263,7 @@ class InScripts(WrapperTest):
         for outer, inner in itertools.permutations(("conclave lock", "conclave lock -fair")):
             # The read behind the warning may time out on a busy machine.
             script = f"{outer} both -- {inner} both -- true"
-            wait_until(lambda script=script: "do not exclude" in self.shell(script)[1])
+            eventually(lambda script=script: "do not exclude" in self.shell(script)[1])
             self.assertEqual(self.shell(f"{outer} both2 -- {inner} both -- true"), (0, ""))
 
     def test_a_timeout_covers_an_agent_that_is_down(self) -> None:
@@ -373,7 +374,7 @@ class OnATerminal(WrapperTest):
         shell.type(CTRL_Z)
         self.assertEqual(shell.prompt(), 128 + signal.SIGTSTP)
         # The shell does not wait for a grandchild to stop, which could still read the next key.
-        wait_until(lambda: ") T " in stat.read_text())
+        eventually(lambda: ") T " in stat.read_text())
         shell.type("fg\n")
         self.answer_and_end(shell)
 
@@ -394,7 +395,7 @@ class OnATerminal(WrapperTest):
         shell.expect("load average")
         jobs = pathlib.Path(f"/proc/{shell.process.pid}/task/{shell.process.pid}/children")
         # top discards the input that it has not read when it is resumed.
-        wait_until(lambda: shell.type("q") or not jobs.read_text())
+        eventually(lambda: shell.type("q") or not jobs.read_text())
         self.assertEqual(shell.prompt(), 0)
 
     @for_each(FAIR)
@@ -406,7 +407,7 @@ class OnATerminal(WrapperTest):
         shell = self.terminal("sh caller")
         self.worker()
         (self.folder / "helper.finish").touch()
-        wait_until(lambda: not is_running(int(self.words_in("helper.pid")[0])))
+        eventually(lambda: not is_running(int(self.words_in("helper.pid")[0])))
         self.finish()
         self.assertEqual(shell.prompt(), 0)
         self.assertTrue(is_running(int(self.words_in("orphan.pid")[0])))
@@ -427,7 +428,7 @@ class OnATerminal(WrapperTest):
             shell = self.terminal(f"sh {self.name}")
             worker = self.worker()
             os.kill(int(shell.expect(r"wrapper-(\d+)\.")[1]), number)
-            wait_until(lambda worker=worker: not is_running(worker))
+            eventually(lambda worker=worker: not is_running(worker))
             self.answer_and_end(shell)
 
     @for_each(*LOCKS)

@@ -13,8 +13,9 @@ import unittest
 import urllib.error
 import urllib.request
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from server_process import ServerProcess, free_port
+from waiting import eventually
 
 SEMAPHORE = 0xE0F69A2BAA414DE0
 # What promtool objects to in an idle server's output, all of which Consul has too.

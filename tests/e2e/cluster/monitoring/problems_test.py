@@ -9,7 +9,8 @@ import signal
 import tempfile
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
+from waiting import eventually
 
 # The test machine may really have these.
 OF_THE_MACHINE = ("disk_low", "writes_slow", "leader_unstable")

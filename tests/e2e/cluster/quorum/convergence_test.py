@@ -5,8 +5,9 @@ import signal
 import time
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from server_process import free_address
+from waiting import eventually
 
 os.environ["CONCLAVE_TEST_THRESHOLDS"] = "failed_server=2s,dead_server=2s,member_retention=1s"
 

@@ -8,7 +8,8 @@ import tempfile
 import unittest
 from unittest import mock
 
-from cluster import Cluster, Member, eventually
+from cluster import Cluster, Member
+from waiting import eventually
 
 
 def last_segment(member: Member) -> pathlib.Path:

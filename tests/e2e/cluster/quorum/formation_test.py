@@ -3,7 +3,8 @@
 import re
 import unittest
 
-from cluster import Cluster, Member, eventually
+from cluster import Cluster, Member
+from waiting import eventually
 
 ALIVE, FAILED = 1, 4
 

@@ -7,9 +7,9 @@ import re
 import tempfile
 import unittest
 
-from cluster import eventually
 from dns_tools import dig
 from etcd_client import Etcd, EtcdCluster, gateway
+from waiting import eventually
 from zookeeper_client import ZooKeeperCluster, connect
 
 CONFIG = {"performance": {"raft_multiplier": 5, "node_lease_ttl": "5m"}}

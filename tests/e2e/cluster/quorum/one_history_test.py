@@ -7,7 +7,8 @@ import time
 import unittest
 from collections.abc import Callable
 
-from cluster import Cluster, Member, eventually
+from cluster import Cluster, Member
+from waiting import eventually
 
 FORCE = "-allow-split-brain"
 

@@ -5,7 +5,8 @@ import pathlib
 import shutil
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
+from waiting import eventually
 
 FIRST_RECORD_AT = 4096
 

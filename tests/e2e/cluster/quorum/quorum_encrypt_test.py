@@ -5,7 +5,8 @@ import json
 import secrets
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
+from waiting import eventually
 
 
 def new_key(size=32):

@@ -4,7 +4,8 @@ serving."""
 import concurrent.futures
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
+from waiting import eventually
 
 
 class ThreeServers(unittest.TestCase):

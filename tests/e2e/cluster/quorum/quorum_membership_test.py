@@ -4,7 +4,8 @@ import shutil
 import time
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
+from waiting import eventually
 
 # Dead servers stay members until the test removes them.
 KEEP_DEAD = {"autopilot": {"cleanup_dead_servers": False}}

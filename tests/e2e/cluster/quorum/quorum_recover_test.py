@@ -7,8 +7,9 @@ import shutil
 import tempfile
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from server_process import ServerProcess
+from waiting import eventually
 
 KEEP_DEAD = {"autopilot": {"cleanup_dead_servers": False}}
 REVISION_STEP = 1_000_000_000

@@ -5,7 +5,8 @@ import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import Cluster, eventually
+from cluster import Cluster
+from waiting import eventually
 
 
 class AnyServer(unittest.TestCase):

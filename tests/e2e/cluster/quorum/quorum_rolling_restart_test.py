@@ -7,8 +7,9 @@ import threading
 import time
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from server_process import ServerProcess
+from waiting import eventually
 
 
 class Appender(threading.Thread):

@@ -4,7 +4,8 @@ leader, and a lock that passes from one holder to the next once."""
 import time
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
+from waiting import eventually
 
 TTL_S = 3
 # Shorter than the usual least of 10 s, so that an expiry does not take half a minute.

@@ -7,7 +7,8 @@ import subprocess
 import sys
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
+from waiting import eventually
 
 READ_ONLY, NO_THREAD_SLOTS = 0x20000, 0x200000  # MDB_RDONLY, MDB_NOTLS
 MAGIC, VERSION_AT = b"CNCLV", 8

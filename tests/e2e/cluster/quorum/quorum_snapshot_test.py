@@ -5,7 +5,8 @@ import os
 import tempfile
 import unittest
 
-from cluster import SHORT_LOG, Cluster, eventually
+from cluster import SHORT_LOG, Cluster
+from waiting import eventually
 
 
 class Snapshots(unittest.TestCase):

@@ -9,7 +9,7 @@ import threading
 import unittest
 
 from cluster import Cluster
-from server_process import wait_until
+from waiting import eventually
 
 ROUNDS = 8   # At least this many of each activity.
 
@@ -104,7 +104,7 @@ class Threads(unittest.TestCase):
                 activity.start()
             try:
                 for activity in activities:
-                    wait_until(lambda each=activity: each.done >= ROUNDS)
+                    eventually(lambda each=activity: each.done >= ROUNDS)
                 # The first two stop under full load; the last one then has no leader. A signal that
                 # arrives after a server has finished would become its exit code.
                 signalling.over = True

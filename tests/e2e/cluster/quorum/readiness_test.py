@@ -4,10 +4,11 @@ import concurrent.futures
 import socket
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from dns_tools import dig
 from etcd_client import Etcd, code_of, gateway, open_etcd_port
 from faulty_disk import FOREVER_MS, FaultyMember
+from waiting import eventually
 from zookeeper_client import (ZooKeeper, ZooKeeperError, connect, four_letters,
                               open_zookeeper_port, wait_for_port)
 

@@ -4,8 +4,9 @@ import os
 import pathlib
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import Cluster
 from faulty_disk import FOREVER_MS, FaultyMember
+from waiting import eventually
 
 
 class SickDisk(unittest.TestCase):

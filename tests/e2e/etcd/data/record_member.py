@@ -16,7 +16,8 @@ import tempfile
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "support"))
 
 from etcd_client import ALL_KEYS, Etcd, code_of, prefix, put_op
-from server_process import free_port, wait_until
+from server_process import free_port
+from waiting import eventually
 
 ARCHIVE = pathlib.Path(__file__).with_name("member.tar.xz")
 
@@ -29,7 +30,7 @@ def start(folder, address):
          "--initial-advertise-peer-urls", peer, "--initial-cluster", f"default={peer}",
          "--bcrypt-cost", "4", "--backend-batch-interval", "1h"], stderr=subprocess.DEVNULL)
     etcd = Etcd(address)
-    wait_until(lambda: code_of(etcd.call, "Status") != "UNAVAILABLE")
+    eventually(lambda: code_of(etcd.call, "Status") != "UNAVAILABLE")
     return process, etcd
 
 

@@ -14,11 +14,11 @@ import sys
 import unittest
 
 import zookeeper_wire as wire
-from cluster import eventually
 from move_test import Follower, WithServer
 from record_ensemble import (CREDENTIAL, DIGEST, HOUR_MS, Ensemble, churn, create_every_kind,
                              read_answers)
 from server_process import free_port
+from waiting import eventually
 from zookeeper_client import connect, four_letters
 from zookeeper_files import CONFIG, Files, read_tree, scratch_directory
 

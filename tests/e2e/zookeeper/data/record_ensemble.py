@@ -20,8 +20,8 @@ import tempfile
 import time
 
 import zookeeper_wire as wire
-from cluster import eventually
 from server_process import free_port
+from waiting import eventually
 from zookeeper_client import connect, four_letters
 
 ARCHIVE = pathlib.Path(__file__).with_name("ensemble.tar.xz")
