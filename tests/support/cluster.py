@@ -6,13 +6,13 @@
         cluster.wait_for_leader()
 """
 
-import os
-
 from server_process import ServerProcess, free_port
 from waiting import eventually
 
-# The first tier has long election timeouts, so that a slow machine does not change the leader.
-RAFT_MULTIPLIER = 5 if os.environ.get("CONCLAVE_TEST_TIER") == "1" else 1
+# Election timeouts of 2.5 to 5 s, so that a busy machine does not change the leader.
+RAFT_MULTIPLIER = 5
+# The product's default of 1 to 2 s, for tests that wait for many elections, or for one in time.
+QUICK_ELECTIONS = {"performance": {"raft_multiplier": 2}}
 # With this configuration, a follower that misses a few megabytes needs a snapshot.
 SHORT_LOG = {"storage": {"log_segment_bytes": 1 << 20, "log_retention_bytes": 1 << 20,
                          "checkpoint_interval": "1s"}}
@@ -44,11 +44,13 @@ class Member(ServerProcess):
     def command(self):
         self.config = {
             "ports": self.ports,
-            "performance": {"raft_multiplier": RAFT_MULTIPLIER},
             "limits": {"http_max_conns_per_client": 1000},
             "retry_interval": "500ms",
             **self.cluster.config,
             **self.extra,
+            "performance": {"raft_multiplier": RAFT_MULTIPLIER,
+                            **self.cluster.config.get("performance", {}),
+                            **self.extra.get("performance", {})},
         }
         return super().command()
 

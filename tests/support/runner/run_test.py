@@ -63,7 +63,7 @@ def environment_of(tier, scratch):
     for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS"):
         environment[name] = f"{os.environ.get(name, '')}:log_path='{scratch}/sanitizer'"
     return {**environment, "TMPDIR": str(scratch), "PYTHONFAULTHANDLER": "1",
-            "PYTHONUNBUFFERED": "1", "CONCLAVE_TEST_TIER": str(tier)}
+            "PYTHONUNBUFFERED": "1"}
 
 
 def run(command, timeout_s, scratch, environment):
