@@ -36,6 +36,11 @@ def binary():
     return path
 
 
+def compiler():
+    """The C++ compiler, for the small libraries that tests preload. ctest names the build's."""
+    return os.environ.get("CONCLAVE_CXX") or shutil.which("clang++-19") or "c++"
+
+
 claimed_ports = []
 
 

@@ -7,6 +7,8 @@ import sys
 import tempfile
 import unittest
 
+from server_process import compiler
+
 RUNNER = pathlib.Path(__file__).with_name("run_test.py")
 PRELUDE = """
 import contextlib, os, resource, signal, node_process
@@ -64,7 +66,7 @@ class NodeExits(unittest.TestCase):
 
     def test_a_real_leak_fails_although_the_test_discards_the_output(self):
         program = f"{self.folder}/leaks"
-        subprocess.run(["clang++-19", "-w", "-fsanitize=address,undefined", "-xc++", "-", "-o",
+        subprocess.run([compiler(), "-w", "-fsanitize=address,undefined", "-xc++", "-", "-o",
                         program], input=b"int main() { for (char c : \"many\") new char(c); }",
                        check=True)
         self.assert_outcome(f"import os; os.system('{program} 2>/dev/null')", 1, "LeakSanitizer")
