@@ -2,7 +2,6 @@
 queries become at the server, and what thousands of checks and services cost."""
 
 import contextlib
-import http.client
 import json
 import os
 import pathlib
@@ -14,12 +13,11 @@ import time
 from bench_fleet import metric
 from bench_join import anonymous_bytes
 from bench_measure import say
-from bench_servers import ROOT, WORK
+from bench_servers import SHORT_ELECTIONS, WORK, wait_or_exit
 from bench_watches import cpu_seconds
+from http_client import Connection
 from modes import check_target
 from watch_clients import WatchClients
-
-sys.path.insert(0, str(ROOT / "tests" / "support"))
 
 SERVICES = 50
 SETTLE_S = 15
@@ -60,11 +58,8 @@ def agent_of(cluster, config, *arguments):
         agent.wait_until_listed()
         wanted = len(config.get("checks", [])) + sum(
             len(service.get("checks", [])) for service in config.get("services", []))
-        deadline = time.monotonic() + SYNC_DEADLINE_S
-        while len(cluster.members[0].get("/v1/health/node/agent").json()) < wanted + 1:
-            if time.monotonic() > deadline:
-                sys.exit(f"scripts/bench: the catalog lacks checks\n{agent.log()[-2000:]}")
-            time.sleep(0.5)
+        wait_or_exit(lambda: len(cluster.members[0].get("/v1/health/node/agent").json()) > wanted,
+                     lambda: f"{agent.logs()}\nthe catalog lacks checks", SYNC_DEADLINE_S, 0.5)
         yield agent
     finally:
         agent.run("leave")
@@ -126,14 +121,13 @@ class Heartbeats(threading.Thread):
         self.ending = threading.Event()
 
     def run(self):
-        connection = http.client.HTTPConnection(self.agent.address)
+        connection = Connection(self.agent.address)
         began, sent = time.monotonic(), 0
         while not self.ending.is_set():
             due = int((time.monotonic() - began) * len(self.ids) / INTERVAL_S)
             for number in range(sent, due):
                 name = self.ids[number % len(self.ids)]
                 connection.request("PUT", f"/v1/agent/check/pass/{name}")
-                connection.getresponse().read()
             sent = due
             time.sleep(0.02)
 
@@ -198,11 +192,10 @@ class Witness(threading.Thread):
         self.ending = threading.Event()
 
     def run(self):
-        connection = http.client.HTTPConnection(self.agent.address)
+        connection = Connection(self.agent.address)
         while not self.ending.wait(0.01):
             began = time.monotonic()
             connection.request("GET", "/v1/agent/self")
-            connection.getresponse().read()
             self.slowest = max(self.slowest, time.monotonic() - began)
 
     def __enter__(self):
@@ -216,11 +209,8 @@ class Witness(threading.Thread):
 
 def wait_for_services(cluster, wanted):
     """Until the catalog has so many names, `consul` not counted."""
-    deadline = time.monotonic() + SYNC_DEADLINE_S
-    while len(cluster.members[0].get("/v1/catalog/services").json()) != wanted + 1:
-        if time.monotonic() > deadline:
-            sys.exit(f"scripts/bench: the catalog does not get {wanted} services")
-        time.sleep(0.1)
+    wait_or_exit(lambda: len(cluster.members[0].get("/v1/catalog/services").json()) == wanted + 1,
+                 f"the catalog does not get {wanted} services", SYNC_DEADLINE_S)
 
 
 def measured(cluster, agent, wanted, work):
@@ -237,11 +227,10 @@ def measured(cluster, agent, wanted, work):
 
 
 def register_all(agent, count):
-    connection = http.client.HTTPConnection(agent.address)
+    connection = Connection(agent.address)
     for number in range(count):
         body = json.dumps({"Name": f"svc{number}", "Port": 80, "Check": {"TTL": "10m"}})
         connection.request("PUT", "/v1/agent/service/register", body)
-        connection.getresponse().read()
 
 
 def measure_many(cluster, count):
@@ -318,7 +307,7 @@ def run(arguments):
     seconds = arguments.seconds or (INTERVAL_S if arguments.quick else MEASURE_S)
     count = CHECKS // (10 if arguments.quick else 1)
     many = MANY // (10 if arguments.quick else 1)
-    with Cluster(1, config={"log_level": "warn"}) as cluster, Target() as target:
+    with Cluster(1, config={"log_level": "warn", **SHORT_ELECTIONS}) as cluster, Target() as target:
         figures = {"memory": measure_memory(cluster, target), "sharing": measure_sharing(cluster),
                    "services": many, "many": measure_many(cluster, many),
                    "checks": measure_checks(cluster, target, count, seconds),

@@ -1,7 +1,6 @@
 """Several datacenters on this machine: what forwarding adds to a read, how far a mirror lags under
 load, and what links cost while idle. The round trip of loopback is included in every figure."""
 
-import http.client
 import json
 import statistics
 import subprocess
@@ -10,6 +9,7 @@ import time
 from bench_measure import Bench, say
 from bench_servers import Conclave, request
 from bench_watches import cpu_seconds
+from http_client import Connection
 
 CHANGES_PER_SECOND = 5000
 IDLE_DATACENTERS = 20
@@ -34,19 +34,11 @@ def forwarding_us(bench, here, there):
     return [statistics.median(column) for column in zip(*rounds, strict=True)]
 
 
-def exchange(connection, method, target):
-    connection.request(method, target)
-    response = connection.getresponse()
-    response.read()
-    return response
-
-
 def mirror_lags_ms(bench, here, there):
     """From the acknowledgement of a write until a blocking query at the mirror returns it."""
     request(here.leader(), "PUT", f"/v1/operator/mirror/{there.name}",
             json.dumps({"Subjects": ["kv:bench/*"]}).encode())
-    source, mirror = (http.client.HTTPConnection("127.0.0.1", site.leader().port)
-                      for site in (there, here))
+    source, mirror = (Connection(site.leader().address) for site in (there, here))
     command = bench.command(there, "put", 64, rate=CHANGES_PER_SECOND,
                             seconds=bench.seconds * bench.rounds)
     lags = []
@@ -54,10 +46,10 @@ def mirror_lags_ms(bench, here, there):
         time.sleep(1)
         while load.poll() is None:
             key = f"/v1/kv/bench/probe-{len(lags)}"
-            index = exchange(mirror, "GET", key).headers["X-Consul-Index"]
-            exchange(source, "PUT", key)
+            index = mirror.request("GET", key).index()
+            source.request("PUT", key)
             began = time.monotonic()
-            while exchange(mirror, "GET", f"{key}?index={index}").status != 200:
+            while mirror.request("GET", f"{key}?index={index}").status != 200:
                 pass
             lags.append((time.monotonic() - began) * 1000)
             time.sleep(0.01)

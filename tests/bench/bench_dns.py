@@ -13,10 +13,9 @@ import shutil
 import statistics
 import subprocess
 import time
-import urllib.request
 
 from bench_measure import say
-from bench_servers import WORK, Conclave, Ensemble
+from bench_servers import WORK, Conclave, Ensemble, request
 
 SERVICES = 100
 INSTANCES = 3
@@ -75,10 +74,7 @@ def register_all(member):
         for instance in range(INSTANCES):
             body = {"Node": f"n{service}-{instance}", "Address": address(service, instance),
                     "Service": {"Service": f"s{service}", "Port": 80}}
-            request = urllib.request.Request(f"http://127.0.0.1:{member.port}/v1/catalog/register",
-                                             data=json.dumps(body).encode(), method="PUT")
-            with urllib.request.urlopen(request, timeout=10) as answer:
-                answer.read()
+            request(member, "PUT", "/v1/catalog/register", body)
 
 
 def write_questions():

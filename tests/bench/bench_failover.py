@@ -12,9 +12,7 @@ import sys
 
 import leader_faults
 from bench_measure import say
-from bench_servers import ROOT, WORK
-
-sys.path.insert(0, str(ROOT / "tests" / "support"))
+from bench_servers import SHORT_ELECTIONS, WORK
 
 KILL_EVERY_S = 5.0
 GOAL_MEDIAN_S = 1.2
@@ -50,7 +48,7 @@ def kill_under_load(arguments):
     from failover import Failover
     seconds = arguments.seconds or (20 if arguments.quick else 180)
     say(f"kill -9 of the leader every {KILL_EVERY_S:.0f} s for {seconds:.0f} s")
-    with Cluster(3, config={"log_level": "warn"}) as cluster:
+    with Cluster(3, config={"log_level": "warn", **SHORT_ELECTIONS}) as cluster:
         program = arguments.built / "tests" / "bench" / "bench_failover"
         failover = Failover(cluster, program, seconds, kill_every=KILL_EVERY_S).run()
     print(failover.summary())

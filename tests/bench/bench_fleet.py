@@ -3,6 +3,7 @@ changes, how fast a change reaches all of them, and whether restarts of the serv
 
 `--agents 20000` runs the case of the goals: 200,000 instances, and 10,000 agents that watch."""
 
+import contextlib
 import json
 import os
 import pathlib
@@ -12,10 +13,9 @@ import time
 
 from bench_join import anonymous_bytes
 from bench_measure import say
-from bench_servers import ROOT, WORK
+from bench_servers import SHORT_ELECTIONS, WORK
 from bench_watches import cpu_seconds
-
-sys.path.insert(0, str(ROOT / "tests" / "support"))
+from waiting import NotInTime, eventually
 
 AGENTS = 5_000
 QUICK_AGENTS = 200
@@ -111,8 +111,8 @@ def measure_restarts(fleet, lease_s):
     say("one agent falls silent, which has to be noticed")
     fleet.silence_one()
     died = time.monotonic()
-    while alarms.find()[0] == said and time.monotonic() < died + 4 * lease_s:
-        time.sleep(0.2)
+    with contextlib.suppress(NotInTime):  # The figures then show no real alarm.
+        eventually(lambda: alarms.find()[0] != said, deadline_s=4 * lease_s, pause_s=0.2)
     noticed = alarms.find()
     return {"back_s": spans, "false_alarms": max(said, len(changed)), "failed_queries": failed,
             "real_alarms": noticed[0] - said, "noticed_s": time.monotonic() - died}
@@ -173,7 +173,7 @@ def run(arguments):
     agents = arguments.agents or (QUICK_AGENTS if arguments.quick else AGENTS)
     services = max(1, min(SERVICES, INSTANCES_MAX // agents))
     idle_s = arguments.seconds or (5 if arguments.quick else IDLE_S)
-    with Cluster(3, config=SERVER_CONFIG) as cluster:
+    with Cluster(3, config=SERVER_CONFIG | SHORT_ELECTIONS) as cluster:
         program = arguments.built / "tests" / "bench" / "bench_fleet"
         with Fleet(program, cluster, agents, services) as fleet:
             figures = measure_steady(fleet, Servers(cluster), idle_s)

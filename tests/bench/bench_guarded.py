@@ -7,10 +7,9 @@ The verdict uses the median ratio, if its confidence is high enough.
 
 import json
 import statistics
-import urllib.request
 
 from bench_measure import Bench, median_with_spread, say, verdict
-from bench_servers import Conclave, request
+from bench_servers import Conclave, fetch, request
 from bench_tls import EncryptedConclave, make_certificate
 
 MANAGEMENT = "5e1c4c1e-0000-4000-8000-0000000000aa"
@@ -32,14 +31,7 @@ class GuardedConclave(Conclave):
         return [*super().command(member), "-hcl", text]
 
     def is_ready(self, member):
-        url = f"http://127.0.0.1:{member.port}/v1/kv/bench-is-ready"
-        asked = urllib.request.Request(url, data=b"x", method="PUT",
-                                       headers={"X-Consul-Token": MANAGEMENT})
-        try:
-            with urllib.request.urlopen(asked, timeout=2) as response:
-                return response.read() == b"true"
-        except OSError:
-            return False
+        return fetch(member, "/v1/kv/bench-is-ready", "PUT", "x", MANAGEMENT) == "true"
 
     def make_token(self):
         leader = self.leader()

@@ -9,7 +9,7 @@ import threading
 import time
 
 from bench_measure import Bench, say
-from bench_servers import Conclave
+from bench_servers import Conclave, wait_or_exit
 
 VALUE_BYTES = 8 * 1024
 STATE_BYTES = 1 << 30
@@ -64,11 +64,13 @@ class WriteLoad:
 
 
 def wait_until_it_votes(ensemble, joiner):
-    deadline = time.monotonic() + PROMOTION_DEADLINE_S
-    while not ensemble.votes(joiner):
-        if joiner.process.poll() is not None or time.monotonic() > deadline:
-            sys.exit(f"scripts/bench: {joiner.name} did not become a voter, see its log")
-        time.sleep(0.1)
+    complaint = f"{joiner.name} did not become a voter (see its log)"
+
+    def votes():
+        if joiner.process.poll() is not None:
+            sys.exit(f"scripts/bench: {complaint}")
+        return ensemble.votes(joiner)
+    wait_or_exit(votes, complaint, PROMOTION_DEADLINE_S)
 
 
 def measure(bench, ensemble, keys):

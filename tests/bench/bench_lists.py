@@ -1,7 +1,6 @@
 """Large lists from one server: a million keys below one prefix, 20,000 instances of one service.
 What they take in time and memory, and what small requests notice of them meanwhile."""
 
-import http.client
 import json
 import subprocess
 import sys
@@ -11,6 +10,7 @@ import time
 from bench_join import MemoryPeak, anonymous_bytes
 from bench_measure import Bench, say
 from bench_servers import Conclave, request
+from http_client import Connection
 
 KEYS = 1_000_000
 INSTANCES = 20_000
@@ -35,10 +35,10 @@ LISTS = {
 
 def read_list(member, target, headers=None):
     """Seconds to the first byte and to the last, bytes, and the index."""
-    connection = http.client.HTTPConnection("127.0.0.1", member.port, timeout=600)
+    connection = Connection(member.address, timeout=600)
     began = time.monotonic()
-    connection.request("GET", target, headers=headers or {})
-    response = connection.getresponse()
+    connection.send("GET", target, headers=headers)
+    response = connection.stream()
     first = time.monotonic() - began
     if response.status != 200:
         sys.exit(f"scripts/bench: {target}: {response.status} {response.read(200)}")
@@ -51,18 +51,17 @@ def read_list(member, target, headers=None):
 
 
 def register_instances(member, count):
-    connection = http.client.HTTPConnection("127.0.0.1", member.port)
+    connection = Connection(member.address)
     for number in range(count):
         node = f"node-{number // 10:05}"
-        connection.request("PUT", "/v1/catalog/register", json.dumps({
+        answer = connection.request("PUT", "/v1/catalog/register", {
             "Node": node, "Address": "10.0.0.1",
             "Service": {"ID": f"web-{number}", "Service": "web", "Port": number % 1000,
                         "Tags": ["bench", "v1"], "Meta": {"zone": "a"}},
             "Check": {"Node": node, "CheckID": f"web-{number}", "Name": "alive",
                       "ServiceID": f"web-{number}",
-                      "Status": "critical" if number % 4 == 0 else "passing"}}))
-        response = connection.getresponse()
-        if response.read() != b"true":
+                      "Status": "critical" if number % 4 == 0 else "passing"}})
+        if answer.body != b"true":
             sys.exit("scripts/bench: an instance could not be registered")
     connection.close()
 

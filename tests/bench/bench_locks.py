@@ -13,11 +13,12 @@ import time
 
 from bench_join import anonymous_bytes
 from bench_measure import Bench, print_table, say
-from bench_servers import Conclave, Etcd, fetch
+from bench_servers import Conclave, Etcd, fetch, wait_or_exit
 
 HAND_OVERS = 100
 WAITERS = 10_000
 RELEASES = 200
+QUEUE_DEADLINE_S = 600
 # How long to check that the last release wakes no other waiter.
 QUIET_S = 1.0
 GOAL_HAND_OVER_MS = 2.0
@@ -70,11 +71,9 @@ class LockClients:
 
 
 def wait_for_queue(member, lock, count):
-    while True:
-        info = json.loads(fetch(f"http://127.0.0.1:{member.port}/v1/lock/{lock}") or "{}")
-        if info.get("Waiting") == count:
-            return
-        time.sleep(0.002)
+    def is_queued():
+        return json.loads(fetch(member, f"/v1/lock/{lock}") or "{}").get("Waiting") == count
+    wait_or_exit(is_queued, f"{lock} does not have {count} waiters", QUEUE_DEADLINE_S, 0.002)
 
 
 def hand_over(members, leader, lock, count):
@@ -121,7 +120,7 @@ def cpu_seconds(members):
 
 
 def log_entries(member):
-    text = fetch(f"http://127.0.0.1:{member.port}/metrics")
+    text = fetch(member, "/metrics")
     return next(float(line.split()[1]) for line in text.splitlines()
                 if line.startswith("conclave_raft_commit_index"))
 

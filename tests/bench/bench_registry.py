@@ -1,7 +1,6 @@
 """Benchmarks catalog lookups on one server. The upper bound is nginx with one worker serving the
 same bytes from files. --consul PATH also compares with a Consul that has the same catalog."""
 
-import http.client
 import itertools
 import json
 import shutil
@@ -11,6 +10,7 @@ import time
 
 from bench_measure import Bench, median_with_spread, print_table, say, verdict
 from bench_servers import WORK, Conclave, Ensemble, fetch, request
+from http_client import Connection
 
 CONNECTIONS = 32
 # Size of a catalog block: each service has 40 instances on 40 nodes, each node 20 instances.
@@ -62,7 +62,7 @@ class Nginx(Ensemble):
         return [shutil.which("nginx") or "/usr/sbin/nginx", "-c", str(path)]
 
     def is_ready(self, member):
-        return fetch(f"http://127.0.0.1:{member.port}/ready") == "yes"
+        return fetch(member, "/ready") == "yes"
 
 
 class Consul(Ensemble):
@@ -88,8 +88,7 @@ class Consul(Ensemble):
         return [str(self.binary), "agent", "-config-file", str(path)]
 
     def is_ready(self, member):
-        url = f"http://127.0.0.1:{member.port}/v1/status/leader"
-        return fetch(url) == f'"127.0.0.1:{member.ports[1]}"'
+        return fetch(member, "/v1/status/leader") == f'"127.0.0.1:{member.ports[1]}"'
 
 
 def check_of(number, status="passing"):
@@ -135,7 +134,7 @@ class Changes:
 
     def run(self):
         """Batches changes into transactions, so that a slow disk does not limit the rate."""
-        connection = http.client.HTTPConnection("127.0.0.1", self.member.port)
+        connection = Connection(self.member.address)
         rate = CHANGED_SHARE * self.instances
         together = max(1, round(rate / TRANSACTIONS_PER_SECOND))
         while not self.stopping.wait(max(0, self.began + self.made / rate - time.monotonic())):
@@ -145,11 +144,9 @@ class Changes:
                 status = ("critical", "passing")[made // self.instances % 2]
                 check = check_of(made * 7919 % self.instances, status)
                 operations.append({"Check": {"Verb": "set", "Check": check}})
-            connection.request("PUT", "/v1/txn", json.dumps(operations))
-            response = connection.getresponse()
-            if response.status != 200:
-                sys.exit(f"scripts/bench: checks could not be changed: {response.read(200)}")
-            response.read()
+            answer = connection.request("PUT", "/v1/txn", operations)
+            if answer.status != 200:
+                sys.exit(f"scripts/bench: checks could not be changed: {answer.body[:200]}")
             self.made += together
         connection.close()
 

@@ -1,6 +1,7 @@
 """The servers that are compared: one or three processes of Conclave, etcd or ZooKeeper.
 
 All are durable, on 127.0.0.1, with their data below build/bench; each is ended by its process id.
+Importing this module makes the modules of tests/support importable.
 """
 
 import contextlib
@@ -12,16 +13,21 @@ import signal
 import socket
 import subprocess
 import sys
-import time
-import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+sys.path.insert(0, str(ROOT / "tests" / "support"))
+
+import http_client
+from waiting import LONGEST_PAUSE_S, NotInTime, eventually
+
 # In /dev/shm, for instance, the disk is left out of all figures.
 WORK = pathlib.Path(os.environ.get("CONCLAVE_BENCH_DIR", ROOT / "build")) / "bench"
 START_DEADLINE_S = 90
 STOP_DEADLINE_S = 20
 ZOOKEEPER_JAR = "/usr/share/java/zookeeper.jar"
 GIVEN_PORTS = set()
+# Election timeouts of 0.5 to 1 s. The tests' clusters have longer ones.
+SHORT_ELECTIONS = {"performance": {"raft_multiplier": 1}}
 
 
 def free_ports(count):
@@ -37,21 +43,29 @@ def free_ports(count):
     return ports
 
 
-def fetch(request):
+def fetch(member, target, method="GET", body=None, token=None):
     """Body of a 200 answer; "" for anything else."""
     try:
-        with urllib.request.urlopen(request, timeout=2) as response:
-            return response.read().decode() if response.status == 200 else ""
+        answer = http_client.request(member.address, method, target, body, token=token, timeout=2)
     except OSError:
         return ""
+    return answer.text() if answer.status == 200 else ""
 
 
-def request(member, method, target, body=b""):
+def request(member, method, target, body=None):
     """Body of the answer; ends the bench if that is not a 200."""
-    url = f"http://127.0.0.1:{member.port}{target}"
-    asked = urllib.request.Request(url, data=body, method=method)
-    with urllib.request.urlopen(asked, timeout=60) as response:
-        return response.read()
+    answer = http_client.request(member.address, method, target, body)
+    if answer.status != 200:
+        raise OSError(f"{method} {target}: {answer.status} {answer.body[:200]}")
+    return answer.body
+
+
+def wait_or_exit(condition, complaint, deadline_s, pause_s=LONGEST_PAUSE_S):
+    """Returns the first true value of the condition; ends the bench if that takes too long."""
+    try:
+        return eventually(condition, complaint, deadline_s=deadline_s, pause_s=pause_s)
+    except NotInTime as error:
+        sys.exit(f"scripts/bench: {error}")
 
 
 class Member:
@@ -72,6 +86,10 @@ class Member:
         return self.ports[0]
 
     @property
+    def address(self):
+        return f"{self.ip}:{self.port}"
+
+    @property
     def pid(self):
         return self.process.pid
 
@@ -82,11 +100,13 @@ class Member:
             self.process = subprocess.Popen(command, stdout=log, stderr=log, cwd=self.data)
 
     def wait_until_ready(self):
-        deadline = time.monotonic() + START_DEADLINE_S
-        while not self.ensemble.is_ready(self):
-            if self.process.poll() is not None or time.monotonic() > deadline:
-                sys.exit(f"scripts/bench: {self.name} did not start, see {WORK}/{self.name}.log")
-            time.sleep(0.05)
+        complaint = f"{self.name} did not start (see {WORK}/{self.name}.log)"
+
+        def is_ready():
+            if self.process.poll() is not None:
+                sys.exit(f"scripts/bench: {complaint}")
+            return self.ensemble.is_ready(self)
+        wait_or_exit(is_ready, complaint, START_DEADLINE_S, pause_s=0.05)
 
     def stop(self):
         if self.process is None:
@@ -153,13 +173,11 @@ class Ensemble:
 
     def leader(self):
         """The member that leads now."""
-        deadline = time.monotonic() + START_DEADLINE_S
-        while time.monotonic() < deadline:
-            for member in self.members:
-                if len(self.members) == 1 or self.leads(member):
-                    return member
-            time.sleep(0.1)
-        sys.exit(f"scripts/bench: {self.name} has no leader, see {WORK}/{self.name}-0.log")
+        def find():
+            return next((member for member in self.members
+                         if len(self.members) == 1 or self.leads(member)), None)
+        return wait_or_exit(find, f"{self.name} has no leader (see {WORK}/{self.name}-0.log)",
+                            START_DEADLINE_S)
 
 
 class Conclave(Ensemble):
@@ -181,7 +199,7 @@ class Conclave(Ensemble):
             "client_addr": member.ip,
             "ports": {"http": http, "server": server, "serf_lan": serf, "dns": dns},
             "limits": {"http_max_conns_per_client": 100_000},
-            "performance": {"raft_multiplier": 1},
+            "performance": dict(SHORT_ELECTIONS["performance"]),
             "log_level": "warn",
         }
         if self.front_threads is not None:
@@ -200,12 +218,10 @@ class Conclave(Ensemble):
         return [str(self.binary), "agent", "-config-file", str(path)]
 
     def is_ready(self, member):
-        url = f"http://{member.ip}:{member.port}/v1/kv/bench-is-ready"
-        return fetch(urllib.request.Request(url, data=b"x", method="PUT")) == "true"
+        return fetch(member, "/v1/kv/bench-is-ready", "PUT", "x") == "true"
 
     def leads(self, member):
-        known = fetch(f"http://{member.ip}:{member.port}/v1/status/leader")
-        return known == f'"{member.ip}:{member.ports[1]}"'
+        return fetch(member, "/v1/status/leader") == f'"{member.ip}:{member.ports[1]}"'
 
     def add(self):
         """One more server, not started, that will join the others."""
@@ -214,8 +230,7 @@ class Conclave(Ensemble):
 
     def votes(self, member):
         """Whether the leader counts that server among the voters."""
-        configuration = fetch(
-            f"http://127.0.0.1:{self.leader().port}/v1/operator/raft/configuration")
+        configuration = fetch(self.leader(), "/v1/operator/raft/configuration")
         servers = json.loads(configuration)["Servers"] if configuration else []
         return any(server["Node"] == member.name and server["Voter"] for server in servers)
 
@@ -235,11 +250,10 @@ class Etcd(Ensemble):
         ]
 
     def is_ready(self, member):
-        return '"true"' in fetch(f"http://{member.ip}:{member.port}/health")
+        return '"true"' in fetch(member, "/health")
 
     def leads(self, member):
-        url = f"http://{member.ip}:{member.port}/v3/maintenance/status"
-        status = fetch(urllib.request.Request(url, data=b"{}", method="POST"))
+        status = fetch(member, "/v3/maintenance/status", "POST", "{}")
         if not status:
             return False
         status = json.loads(status)

@@ -8,9 +8,7 @@ import subprocess
 import sys
 
 from bench_measure import Bench, say
-from bench_servers import ROOT, WORK, Conclave
-
-sys.path.insert(0, str(ROOT / "tests" / "support"))
+from bench_servers import SHORT_ELECTIONS, WORK, Conclave
 
 WATCHERS = 1000
 EVENTS_PER_SECOND = 20_000
@@ -40,7 +38,7 @@ def measure_kills(arguments, program, kills):
     from cluster import Cluster
     from stream_kills import StreamKills
     limits = {"http_max_conns_per_client": 100_000}
-    with Cluster(3, config={"log_level": "warn", "limits": limits}) as cluster:
+    with Cluster(3, config={"log_level": "warn", "limits": limits, **SHORT_ELECTIONS}) as cluster:
         run = StreamKills(cluster, program, followers=WATCHERS, groups=WATCHERS,
                           events=EVENTS_PER_SECOND)
         return run.run(kills)

@@ -1,6 +1,5 @@
 """Measures memory per idle HTTPS connection on one server, compared with plain HTTP."""
 
-import http.client
 import resource
 import shutil
 import ssl
@@ -10,6 +9,7 @@ import sys
 from bench_join import anonymous_bytes
 from bench_measure import Bench, say
 from bench_servers import WORK, Conclave
+from http_client import Connection
 
 CONNECTIONS = 5_000
 GOAL_BYTES = 20 * 1024
@@ -44,10 +44,8 @@ def connect(member, count, context):
     """Opens connections that each complete one request and then stay idle."""
     opened = []
     for _ in range(count):
-        one = (http.client.HTTPSConnection("127.0.0.1", member.ports[4], context=context)
-               if context else http.client.HTTPConnection("127.0.0.1", member.port))
-        one.request("GET", "/v1/status/leader")
-        if one.getresponse().read() == b"":
+        one = Connection(f"{member.ip}:{member.ports[4 if context else 0]}", tls=context)
+        if one.request("GET", "/v1/status/leader").body == b"":
             sys.exit("scripts/bench: no answer")
         opened.append(one)
     return opened

@@ -14,11 +14,9 @@ import sys
 import time
 
 from bench_measure import say
-from bench_servers import ROOT, Conclave, Etcd
+from bench_servers import Conclave, Etcd
 from faults.failover_clients import Clients, ConsulApi, EtcdApi
 from faults.faulty_disk import ENDS_WITH_PARENT, FaultyDisk
-
-sys.path.insert(0, str(ROOT / "tests" / "support"))
 
 import hosts
 

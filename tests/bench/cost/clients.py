@@ -12,6 +12,8 @@ TIMEOUT_S = 120
 
 
 class Http:
+    """It writes the bytes whose cost is recorded, in one piece. The tests' client adds a header."""
+
     def __init__(self, member):
         self.link = socket.create_connection(("127.0.0.1", member.port), TIMEOUT_S)
         self.body, self.index = b"", 0

@@ -8,9 +8,9 @@ import re
 import socket
 import subprocess
 import sys
-import time
 
 from bench_servers import WORK, Conclave, free_ports, request
+from waiting import eventually
 
 from cost.clients import TIMEOUT_S, Http
 from cost.workloads import CLIENTS, WORKLOADS, fill, put_key, watch_key
@@ -69,10 +69,8 @@ class CountedServers(Conclave):
                        for stat in pathlib.Path(f"/proc/{member.pid}/task").glob("*/stat"))
 
     def wait_until_quiet(self):
-        deadline = time.monotonic() + TIMEOUT_S
-        while not all(self.is_quiet() for _ in range(3)):
-            assert time.monotonic() < deadline, "the servers stay busy"
-            time.sleep(0.02)
+        eventually(lambda: all(self.is_quiet() for _ in range(3)), "the servers stay busy",
+                   deadline_s=TIMEOUT_S, pause_s=0.02)
 
     def checkpoint(self):
         """The first step lets the followers learn of the last commit."""

@@ -1,13 +1,13 @@
 """The clients of leader_faults.py: they write, and hold locks, through the healthy servers."""
 
 import base64
-import http.client
 import itertools
-import json
 import statistics
-import sys
 import threading
 import time
+
+from bench_servers import wait_or_exit
+from http_client import request
 
 WRITE_PERIOD_S = 0.05
 WRITE_TIMEOUT_S = 3
@@ -19,24 +19,18 @@ VALUE = "x" * 1000
 
 def ask(address, method, path, body, timeout):
     """The body of a 200 response, or None."""
-    connection = http.client.HTTPConnection(address, timeout=timeout)
     try:
-        connection.request(method, path, body if isinstance(body, str) else json.dumps(body))
-        response = connection.getresponse()
-        return json.loads(response.read()) if response.status == 200 else None
-    except (OSError, http.client.HTTPException, ValueError):
+        answer = request(address, method, path, body, timeout=timeout)
+        return answer.json() if answer.status == 200 else None
+    except (OSError, ValueError):
         return None
-    finally:
-        connection.close()
 
 
 def insist(address, method, path, body=""):
-    deadline = time.monotonic() + ANSWER_DEADLINE_S
-    while (answer := ask(address, method, path, body, WRITE_TIMEOUT_S)) is None:
-        if time.monotonic() > deadline:
-            sys.exit(f"scripts/bench: {address} does not answer {method} {path}")
-        time.sleep(0.1)
-    return answer
+    def attempt():
+        answer = ask(address, method, path, body, WRITE_TIMEOUT_S)
+        return answer is not None and [answer]  # An empty or false answer ends the wait too.
+    return wait_or_exit(attempt, f"{address} does not answer {method} {path}", ANSWER_DEADLINE_S)[0]
 
 
 def encoded(text):

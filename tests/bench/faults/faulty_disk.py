@@ -13,6 +13,11 @@ import subprocess
 import sys
 import time
 
+# This file also runs as a program.
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "support"))
+
+from waiting import eventually
+
 IMAGE_BYTES = 1 << 30
 SLOW_SYNC_S = 0.5
 MOUNT_DEADLINE_S = 30
@@ -37,11 +42,10 @@ class FaultyDisk:
         subprocess.run(["mkfs.ext4", "-q", "-m", "0", "-O", "^has_journal", self.home / "blocks"],
                        check=True)
         self.server = subprocess.Popen([*ENDS_WITH_PARENT, sys.executable, __file__, self.home])
-        deadline = time.monotonic() + MOUNT_DEADLINE_S
-        while not image.exists():
-            if self.server.poll() is not None or time.monotonic() > deadline:
-                sys.exit("scripts/bench: cannot mount a FUSE file system; install python3-fusepy")
-            time.sleep(0.02)
+        eventually(lambda: image.exists() or self.server.poll() is not None,
+                   "the FUSE file system is not mounted", deadline_s=MOUNT_DEADLINE_S)
+        if not image.exists():
+            sys.exit("scripts/bench: cannot mount a FUSE file system; install python3-fusepy")
         subprocess.run(["mount", "-o", "loop,noinit_itable", image, self.path], check=True)
         return self
 

@@ -12,9 +12,7 @@ import time
 
 from bench_join import anonymous_bytes
 from bench_measure import Bench, say
-from bench_servers import ROOT, Conclave, request
-
-sys.path.insert(0, str(ROOT / "tests" / "support"))
+from bench_servers import Conclave, request
 
 import xds_wire
 

@@ -13,8 +13,10 @@ import sys
 import tempfile
 import time
 
+from bench_servers import SHORT_ELECTIONS
+
 TESTS = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(TESTS / "support"), str(TESTS / "e2e" / "zookeeper")]
+sys.path.append(str(TESTS / "e2e" / "zookeeper"))
 from server_process import binary
 from zookeeper_client import ZooKeeperCluster, connect
 from zookeeper_files import LOG_HEADER, creation, records, session_start, write_log
@@ -68,5 +70,6 @@ def measure(nodes, folder, server):
 
 def run(arguments):
     os.environ["CONCLAVE_BINARY"] = str(arguments.binary or arguments.built / "conclave")
-    with tempfile.TemporaryDirectory() as scratch, ZooKeeperCluster(SERVERS) as cluster:
+    with (tempfile.TemporaryDirectory() as scratch,
+          ZooKeeperCluster(SERVERS, SHORT_ELECTIONS) as cluster):
         measure(arguments.nodes, pathlib.Path(scratch), cluster.wait_until_complete())

@@ -13,10 +13,8 @@ import threading
 import time
 
 from bench_measure import Bench, say
-from bench_servers import ROOT, Conclave, Etcd, Member, free_ports
+from bench_servers import Conclave, Etcd, Member, free_ports
 from bench_zookeeper import ReleasedZooKeeper
-
-sys.path.insert(0, str(ROOT / "tests" / "support"))
 
 import careless_clients
 from etcd_client import gateway

@@ -3,13 +3,9 @@ method."""
 
 import os
 import pathlib
-import sys
 import time
 
-from bench_servers import ROOT
-
-sys.path.insert(0, str(ROOT / "tests" / "support"))
-
+from bench_servers import SHORT_ELECTIONS
 from leaks import Bystander, Leaker, Site
 
 MEMORY_CAP = 256 << 20
@@ -20,13 +16,19 @@ BATCH = 100
 GAUGE_DELAY_S = 1.2
 
 
+def new_site(limits):
+    site = Site(limits)
+    site.config |= SHORT_ELECTIONS
+    return site
+
+
 def anonymous_bytes(node):
     status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
     return int(status.split("RssAnon:")[1].split()[0]) << 10
 
 
 def measure(role, leak, scale):
-    with (Site({"memory_budget_bytes": BUDGET}) as site,
+    with (new_site({"memory_budget_bytes": BUDGET}) as site,
           Bystander(site, node := getattr(site, role)) as bystander, Leaker(node, leak) as leaker):
         peak = 0
 
@@ -57,7 +59,7 @@ def measure(role, leak, scale):
 def run(binary, wanted, scale):
     """Returns a result for each leak whose name contains one of `wanted`."""
     os.environ["CONCLAVE_BINARY"] = str(binary)
-    with Site({}) as site:
+    with new_site({}) as site:
         cases = [(role, leak) for role in ("server", "agent")
                  for leak in site.leaks(getattr(site, role))
                  if any(part in leak.name for part in wanted)]

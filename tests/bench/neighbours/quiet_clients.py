@@ -2,8 +2,6 @@
 without a renewal, and times a write every 20 ms. It has a source address of its own."""
 
 import contextlib
-import http.client
-import json
 import math
 import pathlib
 import threading
@@ -11,6 +9,7 @@ import time
 
 import zookeeper_wire as wire
 from etcd_client import base64_of
+from http_client import Connection
 from zookeeper_client import ZooKeeper, ZooKeeperError, connect
 
 SOURCE = "127.0.0.2"
@@ -18,28 +17,25 @@ LIFETIME_S = 5
 WRITE_PERIOD_S = 0.02
 RENEWAL_PERIOD_S = 1
 PATIENCE_S = 60
-FAILURES = (OSError, http.client.HTTPException, ZooKeeperError)
+FAILURES = (OSError, ZooKeeperError)
+
+
+class Refused(OSError):
+    """The server has answered with an error."""
 
 
 class Link:
     """One HTTP connection, which is opened again after an error."""
 
     def __init__(self, address):
-        self.link = http.client.HTTPConnection(address, timeout=PATIENCE_S,
-                                               source_address=(SOURCE, 0))
+        self.link = Connection(address, source=SOURCE, timeout=PATIENCE_S)
 
     def __call__(self, method, path, body=""):
         """The response's JSON; None for a 404."""
-        try:
-            self.link.request(method, path, body if isinstance(body, str) else json.dumps(body))
-            response = self.link.getresponse()
-            text = response.read()
-        except FAILURES:
-            self.link.close()
-            raise
-        if response.status not in (200, 404):
-            raise http.client.HTTPException(response.status)
-        return json.loads(text) if response.status == 200 else None
+        answer = self.link.request(method, path, body)
+        if answer.status not in (200, 404):
+            raise Refused(answer.status)
+        return answer.json() if answer.status == 200 else None
 
 
 class QuietConsul:
@@ -63,7 +59,7 @@ class QuietConsul:
             lost.append("session")
         try:
             self.questions("PUT", f"/v1/kv/quiet?lock=quiet&fence={self.fence}", "x")
-        except http.client.HTTPException:
+        except Refused:
             lost.append("lock")
         return lost
 
