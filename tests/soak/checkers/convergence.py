@@ -10,6 +10,7 @@ from checkers.checker import Checker
 from clients.lookups import in_health
 from testbed.datacenter import Datacenter
 from testbed.host import Host
+from waiting import NotInTime, eventually
 
 WITHIN_S = 30
 BACKUP_RETRY_S = 60  # The longest pause between two attempts at a destination.
@@ -36,12 +37,16 @@ class Convergence(Checker):
 
     def expect(self, subject: str, missing: Callable[[], Iterator[str]], extra_s: int = 0) -> bool:
         """Returns whether nothing is missing in time."""
-        began, limit_s = time.monotonic(), WITHIN_S * self.site.patience + extra_s
-        while lacks := list(missing()):
-            if time.monotonic() > began + limit_s:
-                self.report(subject, f"{limit_s} s after the last fault: {'; '.join(lacks)}")
-                return False
-            time.sleep(0.3)
+        lacks, limit_s = [], WITHIN_S * self.site.patience + extra_s
+
+        def is_complete() -> bool:
+            lacks[:] = missing()
+            return not lacks
+        try:
+            eventually(is_complete, deadline_s=limit_s, pause_s=0.3)
+        except NotInTime:
+            self.report(subject, f"{limit_s} s after the last fault: {'; '.join(lacks)}")
+            return False
         self.count()
         return True
 

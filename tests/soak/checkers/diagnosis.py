@@ -2,12 +2,14 @@
 there is none."""
 
 import collections
+import contextlib
 import re
 import time
 
 from checkers.checker import Checker
 from checkers.excuses import harmed, lost_majority
 from clients.keyspaces import ZooKeeperClient
+from waiting import NotInTime, eventually
 
 NAMES_WITHIN_S = 20
 # A rotation may pause for a minute, which servers measure every 10 s.
@@ -107,18 +109,21 @@ class Diagnosis(Checker):
 
     def poll(self, seconds, is_right, at=None):
         """Returns None once the report is right, or its last findings if that takes too long."""
-        deadline, noted = time.monotonic() + seconds * self.site.patience, []
-        while True:
-            is_last = time.monotonic() > deadline
+        limit_s, wrong, noted = seconds * self.site.patience, [], []
+        # A report that has itself taken this long gets no further attempt.
+        overdue_at = time.monotonic() + limit_s + self.recovery_s
+
+        def is_decided():
+            nonlocal wrong, noted
             findings = self.findings(at)
-            if is_right(findings):
-                return None
-            if is_last or time.monotonic() > deadline + self.recovery_s:
-                return findings
-            if (names := sorted({one.name for one in findings})) != noted:
+            wrong = None if is_right(findings) else findings
+            if wrong is not None and (names := sorted({one.name for one in wrong})) != noted:
                 self.site.note(f"the report still has {names}")
                 noted = names
-            time.sleep(1)
+            return wrong is None or time.monotonic() > overdue_at
+        with contextlib.suppress(NotInTime):
+            eventually(is_decided, deadline_s=limit_s, pause_s=1)
+        return wrong
 
     def expect(self, subject, *patterns, unless=lambda: False, at=None):
         """Waits for one of the subject's PROBLEMS, with evidence that matches all patterns, unless
@@ -144,7 +149,7 @@ class Diagnosis(Checker):
 
     def check_jobs(self):
         """No election, restore or error has left a frequent background job standing still."""
-        cluster, seen = self.run.cluster, {}
+        cluster, seen, stalled = self.run.cluster, {}, []
 
         def stalled_jobs():
             leader = cluster.find_leader()
@@ -157,12 +162,13 @@ class Diagnosis(Checker):
                     if seen.setdefault((server.node, job), times[job]) == times[job]:
                         yield f"{job} on {server.node}"
 
-        deadline = time.monotonic() + self.recovery_s
-        while stalled := list(stalled_jobs()):
-            if time.monotonic() > deadline:
-                self.report("jobs", f"all faults have ended, but these do not succeed: {stalled}")
-                return
-            time.sleep(0.5)
+        def all_succeed():
+            stalled[:] = stalled_jobs()
+            return not stalled
+        try:
+            eventually(all_succeed, deadline_s=self.recovery_s, pause_s=0.5)
+        except NotInTime:
+            self.report("jobs", f"all faults have ended, but these do not succeed: {stalled}")
 
     def finish(self):
         self.check_jobs()

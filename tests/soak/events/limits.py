@@ -1,7 +1,6 @@
 """An operator finds, limits and disconnects one client. No other client may notice."""
 
 import contextlib
-import http.client
 import threading
 import time
 
@@ -9,6 +8,7 @@ import zookeeper_wire as wire
 from clients.keyspaces import ConsulClient, insist
 from events.event import EVERYTHING, event, last
 from hosts import BRIDGE, ip
+from http_client import Connection
 from violations import Violated, require
 from zookeeper_client import ZooKeeper, ZooKeeperError
 
@@ -34,9 +34,8 @@ class NoisyClient:
         self.connections, self.sessions = {}, {}
         self.lists = dict.fromkeys(run.cluster.servers, 0)
         for server in run.cluster.servers:
-            self.connections[server] = stack.enter_context(contextlib.closing(
-                http.client.HTTPConnection(server.address, timeout=self.timeout_s,
-                                           source_address=(NOISY_IP, 0))))
+            self.connections[server] = stack.enter_context(Connection(
+                server.address, token=self.secret, source=NOISY_IP, timeout=self.timeout_s))
             run.cluster.wait(lambda: self.list_keys(server) == 200, f"{server.node} lists no keys")
             self.sessions[server] = stack.enter_context(self.open_session(server))
 
@@ -52,14 +51,10 @@ class NoisyClient:
         return session
 
     def list_keys(self, server):
-        connection = self.connections[server]
         try:
-            connection.request("GET", LIST_PATH, headers={"X-Consul-Token": self.secret})
-            response = connection.getresponse()
-            response.read()
-        except (OSError, http.client.HTTPException) as error:
+            return self.connections[server].request("GET", LIST_PATH).status
+        except OSError as error:
             raise Violated("availability", f"{server.node} lists no keys: {error!r}") from None
-        return response.status
 
     @contextlib.contextmanager
     def reading(self):
@@ -97,9 +92,10 @@ class NoisyClient:
 
     def is_disconnected(self):
         def is_closed(connection):
-            connection.sock.setblocking(False)
+            link = connection.connect()
+            link.setblocking(False)
             try:
-                return connection.sock.recv(1) == b""
+                return link.recv(1) == b""
             except OSError as error:
                 return not isinstance(error, BlockingIOError)
         return (all(map(is_closed, self.connections.values()))

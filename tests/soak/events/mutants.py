@@ -2,6 +2,7 @@
 run_mutants.py runs them to show that every checker can fail."""
 
 import collections
+import contextlib
 import signal
 import socket
 import subprocess
@@ -16,12 +17,14 @@ from clients.heartbeats import KEY
 from clients.instances import AGENT_LEASE_S
 from clients.keyspaces import KEYSPACES, insist
 from clients.lock_kinds import LOCK_KINDS, Claim, SessionLock
-from events.event import EVERYTHING, event, for_seconds, impaired, killed, roles
+from events.event import EVERYTHING, event, impaired, killed, roles
 from events.neighbours import holders_die
 from events.services import running_fleet
 from histories.trees import EtcdTree
 from testbed.datacenter import Datacenter
 from testbed.host import CLIENT_IP
+from violations import HARNESS
+from waiting import NotInTime, eventually
 from zookeeper_client import connect
 
 if TYPE_CHECKING:
@@ -46,10 +49,10 @@ def mutant(cluster: str, defers: str = "features histories", **subjects: str):
 
 def await_reports(run, guarantee: str, count: int) -> None:
     """Lets the defect last until this many subjects are reported, or should have been."""
-    for _ in for_seconds(CATCH_WITHIN_S * run.site.patience):
-        if sum(one.guarantee == guarantee for one in list(run.violations.values())) >= count:
-            return
-        time.sleep(0.2)
+    def are_reported() -> bool:
+        return sum(one.guarantee == guarantee for one in list(run.violations.values())) >= count
+    with contextlib.suppress(NotInTime):
+        eventually(are_reported, deadline_s=CATCH_WITHIN_S * run.site.patience)
 
 
 @mutant("single", "features", availability="process", durability="consul etcd zookeeper",
@@ -96,12 +99,11 @@ def halved_leases(run):
 @mutant("single", exclusion=" ".join(LOCK_KINDS))
 def short_leases(run, rnd):
     """Every kind of lease is half as long as its holder believes."""
-    with halved_leases(run):
-        for _ in for_seconds(3 * CATCH_WITHIN_S * run.site.patience):
-            if all(excess_holders(tenures, LOCK_KINDS[kind].limit)
-                   for kind, tenures in run.exclusion.tenures.items()):
-                return
-            time.sleep(1)
+    def all_overlap():
+        return all(excess_holders(tenures, LOCK_KINDS[kind].limit)
+                   for kind, tenures in run.exclusion.tenures.items())
+    with halved_leases(run), contextlib.suppress(NotInTime):
+        eventually(all_overlap, deadline_s=3 * CATCH_WITHIN_S * run.site.patience, pause_s=1)
 
 
 @mutant("single", exclusion=" ".join(f"abandoned-{kind}" for kind in LOCK_KINDS))
@@ -128,7 +130,7 @@ def second_attempt(run, rnd):
     """An operator's command works only when it is repeated."""
     time.sleep(run.availability.recovery_s)
     command = run.spawn("procedure", run.cluster.operate, "kv", "get", "late")
-    time.sleep(3 * run.site.patience)
+    run.cluster.wait(lambda: run.site.operator_errors, "the command does not fail", HARNESS)
     run.cluster.must("PUT", "/v1/kv/late")
     command.join()
 

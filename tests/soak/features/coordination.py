@@ -4,7 +4,6 @@ The checks use only what the clients observed. A client loses nothing unless a f
 or the majority. Even then it is notified before another client takes over.
 """
 
-import http.client
 import os
 import re
 import subprocess
@@ -13,6 +12,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 
+from http_client import Connection, as_os_error
 from lock_client import LockClient
 from server_process import binary
 from features.workload import DEADLINE_S, Workload
@@ -246,10 +246,14 @@ class Streams(Workload):
 
     def connect(self):
         self.entrance = self.site.entrance()
-        self.connection = http.client.HTTPConnection(self.entrance.address, timeout=DEADLINE_S)
-        self.connection.request("GET", f"/v1/stream?on=kv:told/*&format=text&after={self.place}",
-                                headers=self.site.headers())
-        self.answer = self.connection.getresponse()
+        self.connection = Connection(self.entrance.address, timeout=DEADLINE_S)
+        self.connection.send("GET", f"/v1/stream?on=kv:told/*&format=text&after={self.place}",
+                             headers=self.site.headers())
+        self.answer = self.connection.stream()
+
+    def next_words(self):
+        with as_os_error():
+            return self.answer.readline().decode().split()
 
     def next_event(self):
         """Returns the next event's kind and name, or None if the stream must be reopened."""
@@ -257,7 +261,7 @@ class Streams(Workload):
             if not self.answer:
                 self.connect()
             deadline = time.monotonic() + DEADLINE_S
-            while self.answer.status == 200 and (words := self.answer.readline().decode().split()):
+            while self.answer.status == 200 and (words := self.next_words()):
                 assert time.monotonic() < deadline, "the stream has only bookmarks"
                 if words[1] == "error":
                     raise ConnectionError(" ".join(words))
@@ -265,7 +269,7 @@ class Streams(Workload):
                 if words[1] != "bookmark":
                     return words[1], words[-1]
             failure = f"the stream has ended: {self.answer.status}"
-        except (OSError, http.client.HTTPException) as error:
+        except OSError as error:
             failure = repr(error)
         self.excuse(self.current_at, [self.entrance], failure)
         self.close()

@@ -7,7 +7,8 @@ import time
 
 from etcd_client import Etcd, EtcdError, code_of, put_op
 from features.workload import DEADLINE_S, Workload
-from violations import require
+from violations import Violated, require
+from waiting import NotInTime, eventually
 
 CALL_TIMEOUT_S = 5
 LEASE_TTL_S = 300
@@ -35,18 +36,26 @@ class EtcdKeyspace(Workload):
 
     def retry(self, use):
         """Repeats use(connection) at one server after another until one answers."""
-        deadline = time.monotonic() + DEADLINE_S
-        while True:
+        result = failure = None
+
+        def is_answered():
+            nonlocal result, failure
             try:
                 with self.connect(self.site.client_token) as etcd:
-                    return use(etcd)
+                    result = use(etcd)
+                    return True
             except (EtcdError, queue.Empty) as error:
                 code = getattr(error, "code", "UNAVAILABLE")
                 if code not in ("UNAVAILABLE", "DEADLINE_EXCEEDED") and not error.is_lost_response:
                     raise
-                require(time.monotonic() < deadline, "availability", repr(error))
+                failure = error
             self.turn += 1
-            time.sleep(0.1)
+            return False
+        try:
+            eventually(is_answered, deadline_s=DEADLINE_S)
+        except NotInTime:
+            raise Violated("availability", repr(failure)) from None
+        return result
 
     def call(self, method, **request):
         return self.retry(lambda etcd: etcd.call(method, CALL_TIMEOUT_S, **request))

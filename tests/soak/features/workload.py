@@ -1,10 +1,10 @@
 """The base of the feature workloads, and their HTTP client."""
 
 import itertools
-import time
 import uuid
 
 from violations import Violated
+from waiting import NotInTime, eventually
 
 DEADLINE_S = 90
 
@@ -19,16 +19,20 @@ class Client:
     def call(self, method, target, body=None, token=None, at=None):
         headers = {"X-Conclave-Request-Id": str(uuid.uuid4())} if method != "GET" else {}
         token = self.site.client_token if token is None else token
-        deadline = time.monotonic() + DEADLINE_S
-        while True:
+        failure = ""
+
+        def attempt():
+            nonlocal failure
             reply = (at or self.site.entrance()).ask(method, target, body, 15, headers, token)
             if 0 < reply.status < 500 and reply.status != 429:
                 return reply
             failure = f"{method} {target}: {reply.status} {reply.text()}"
             self.failures.append(failure)
-            if time.monotonic() > deadline:
-                raise Violated("availability", failure)
-            time.sleep(0.2)
+            return None
+        try:
+            return eventually(attempt, deadline_s=DEADLINE_S, pause_s=0.2)
+        except NotInTime:
+            raise Violated("availability", failure) from None
 
     def must(self, method, target, body=None, **options):
         reply = self.call(method, target, body, **options)

@@ -3,13 +3,13 @@ always use the servers."""
 
 import contextlib
 import itertools
-import time
 import types
 
 import zookeeper_wire as wire
 from clients.keyspaces import ZooKeeperClient
 from features.workload import DEADLINE_S, Workload
 from violations import Violated, require
+from waiting import NotInTime, eventually
 from zookeeper_client import ZooKeeper, ZooKeeperError
 
 CALL_TIMEOUT_S = 5
@@ -37,8 +37,7 @@ class ZooKeeperTree(Workload):
 
     def ask(self, *requests):
         """Returns the replies. Repeats all requests at the next server until one answers."""
-        deadline = time.monotonic() + DEADLINE_S
-        while time.monotonic() < deadline:
+        def attempt():
             try:
                 self.connection = self.connection or self.connect()
                 replies = [one.result(CALL_TIMEOUT_S) for one in self.connection.send(*requests)]
@@ -52,8 +51,11 @@ class ZooKeeperTree(Workload):
                 if error.code != "ConnectionLoss":
                     raise
             self.close()
-            time.sleep(0.1)
-        raise Violated("availability", f"no server answers {requests[0].text}")
+            return None
+        try:
+            return eventually(attempt, deadline_s=DEADLINE_S)
+        except NotInTime:
+            raise Violated("availability", f"no server answers {requests[0].text}") from None
 
     def connect(self):
         connection = ZooKeeper(self.address(), TIMEOUT_MS, **self.credentials,

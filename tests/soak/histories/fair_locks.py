@@ -2,11 +2,12 @@
 the lock name and fencing token, and the servers must refuse former holders."""
 
 import contextlib
-import http.client
 import time
 
 from histories.order import check_holders, check_rising
 from histories.registers import decoded
+from http_client import Connection, as_os_error
+from waiting import NotInTime, eventually
 
 TTL_NS = 3e9
 
@@ -63,13 +64,12 @@ class FairLocks:
 
     def hold_by_connection(self, rnd):
         run, host = self.run, self.run.any_server(rnd)
-        connection = http.client.HTTPConnection(host.address, timeout=4 * run.cluster.patience)
-        with contextlib.closing(connection), \
-                contextlib.suppress(OSError, ValueError, http.client.HTTPException):
+        connection = Connection(host.address, token=run.cluster.token,
+                                timeout=4 * run.cluster.patience)
+        with connection, contextlib.suppress(OSError, ValueError), as_os_error():
             call = time.monotonic_ns()
-            connection.request("PUT", f"/v1/lock/{self.lock}?wait=2s",
-                               headers={"X-Consul-Token": run.cluster.token})
-            response = connection.getresponse()
+            connection.send("PUT", f"/v1/lock/{self.lock}?wait=2s")
+            response = connection.stream()
             if response.status != 200:
                 return
             fence = int(response.readline())
@@ -108,14 +108,17 @@ class FairLocks:
 
     def check_free(self, server):
         """Checks that no holder or waiter has leaked."""
-        began = time.monotonic()
-        while time.monotonic() - began < 20 * self.run.cluster.patience:
+        reply = None
+
+        def is_free():
+            nonlocal reply
             reply = server.ask("GET", f"/v1/lock/{self.lock}?consistent", timeout=10)
-            if reply.status == 200 and not reply.json()["Holders"] and not reply.json()["Waiting"]:
-                return
-            time.sleep(0.2)
-        self.run.violation(f"a lock that nobody wants any more is not free: {reply.text()[:500]}",
-                           "availability")
+            return reply.status == 200 and not (reply.json()["Holders"] or reply.json()["Waiting"])
+        try:
+            eventually(is_free, deadline_s=20 * self.run.cluster.patience, pause_s=0.2)
+        except NotInTime:
+            self.run.violation("a lock that nobody wants any more is not free: "
+                               f"{reply.text()[:500]}", "availability")
 
     def check_fences(self):
         fences = [fence for _, _, fence in self.acquired]

@@ -2,10 +2,10 @@
 sum."""
 
 import collections
-import time
 
 from histories.order import check_rising
 from histories.registers import decoded, encoded
+from waiting import NotInTime, eventually
 
 
 class Lists:
@@ -51,13 +51,17 @@ class Lists:
                 return
 
     def final(self, key):
-        for _ in range(10):
+        reply = None
+
+        def is_read():
+            nonlocal reply
             reply = self.run.cluster.servers[0].ask("GET", f"/v1/kv/{key}?consistent", timeout=10)
-            if reply.status in (200, 404):
-                return decoded(reply.json()[0]["Value"]) if reply.status == 200 else ""
-            time.sleep(0.5)
-        self.run.violation(f"{key} cannot be read after all was healed: {reply.text()}")
-        return ""
+            return reply.status in (200, 404)
+        try:
+            eventually(is_read, deadline_s=5 * self.run.cluster.patience, pause_s=0.5)
+        except NotInTime:
+            self.run.violation(f"{key} cannot be read after all was healed: {reply.text()}")
+        return decoded(reply.json()[0]["Value"]) if reply.status == 200 else ""
 
     def check(self, _):
         for key, book in self.books.items():
@@ -93,18 +97,15 @@ class Accounts:
     def start(self):
         opening = [{"KV": {"Verb": "set", "Key": self.key(number),
                            "Value": encoded(f"{self.EACH} 0")}} for number in range(self.COUNT)]
-        if not any(self.open(opening) for _ in range(40)):
-            raise RuntimeError("the accounts cannot be opened")
+        eventually(lambda: self.open(opening), "the accounts cannot be opened",
+                   deadline_s=10 * self.run.cluster.patience, pause_s=0.25)
         for number in range(2):
             self.run.spawn(self.transfer, number)
         self.run.spawn(self.audit)
 
     def open(self, operations):
-        for server in self.run.cluster.servers:
-            if server.ask("PUT", "/v1/txn", operations, timeout=10).status == 200:
-                return True
-        time.sleep(0.25)
-        return False
+        return any(server.ask("PUT", "/v1/txn", operations, timeout=10).status == 200
+                   for server in self.run.cluster.servers)
 
     def transfer(self, number):
         run, rnd = self.run, self.run.random(f"transfer{number}")

@@ -3,6 +3,8 @@ must stay in the catalog with its node passing, without even a brief gap."""
 
 import time
 
+from waiting import NotInTime, eventually
+
 MISSING_MAX = 1.0
 LEASE_LEFT_S = 9  # An agent renews its lease while it has at least this much left.
 
@@ -82,18 +84,19 @@ class Services:
 
     def check(self, _):
         """An agent runs anti-entropy against the catalog once a minute."""
-        server, began = self.run.cluster.servers[0], time.monotonic()
-        while True:
-            wrong = []
+        server, wrong = self.run.cluster.servers[0], []
+
+        def agrees():
+            wrong.clear()
             for agent in self.run.cluster.agents:
                 found = self.catalog(agent, server)
                 for name, there in self.wanted[agent.node].items():
                     if found is None or (there is not None and (name in found) != there):
                         wrong.append(f"{name} {'is missing' if there else 'is still there'}")
-            if not wrong or time.monotonic() - began > 100:
-                break
-            time.sleep(0.3)
-        if wrong:
+            return not wrong
+        try:
+            eventually(agrees, deadline_s=100, pause_s=0.3)
+        except NotInTime:
             self.run.violation(f"the catalog after 100 s of calm: {wrong[:5]} ({len(wrong)})")
         for agent in self.run.cluster.agents:
             for name in self.wanted[agent.node]:

@@ -1,8 +1,10 @@
 """Blocking queries on every server and agent: the index never decreases, and the last value is
 always delivered."""
 
+import contextlib
 import itertools
-import time
+
+from waiting import NotInTime, eventually
 
 
 class Watches:
@@ -43,26 +45,30 @@ class Watches:
             index = reply.index() if reply.index() >= index else 0
 
     def check(self, _):
-        last, began = self.last_index(), time.monotonic()
+        last = self.last_index()
         nodes = {host.node for host in self.run.cluster.nodes()}
         late = [who for who in self.seen if who[0] in nodes]
-        while late and time.monotonic() - began < 10 * self.run.cluster.patience:
-            late = [who for who in late
-                    if not any(row == last for _, row, _ in self.seen[who][-3:])]
-            time.sleep(0.05)
+
+        def all_know():
+            late[:] = [who for who in late
+                       if not any(row == last for _, row, _ in self.seen[who][-3:])]
+            return not late
+        with contextlib.suppress(NotInTime):
+            eventually(all_know, deadline_s=10 * self.run.cluster.patience)
         for node, mode in late:
             self.run.violation(f"the watch at {node}{mode} does not learn of index {last} in 10 s "
                                f"of calm; its last: {self.seen[node, mode][-1:]}")
         self.check_indexes()
 
     def last_index(self):
-        for _ in range(20):
+        def read():
             reply = self.run.cluster.servers[0].ask(
                 "GET", f"/v1/kv/{self.run.phase}/watched?consistent", timeout=10)
-            if reply.status == 200:
-                return reply.json()[0]["ModifyIndex"]
-            time.sleep(0.5)
-        return None
+            return reply.status == 200 and reply.json()[0]["ModifyIndex"]
+        try:
+            return eventually(read, deadline_s=10 * self.run.cluster.patience, pause_s=0.5)
+        except NotInTime:
+            return None
 
     def check_indexes(self):
         """Checks that indexes never decrease. A restarted server serves stale reads from its

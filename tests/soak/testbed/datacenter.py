@@ -7,6 +7,7 @@ import uuid
 from checkers.checker import RECOVERY_S
 from testbed.host import Host
 from violations import Violated
+from waiting import NotInTime, eventually
 
 WAIT_S = 45
 QUOTA_BYTES = 96 << 20
@@ -83,13 +84,10 @@ class Datacenter:
 
     def wait(self, condition, complaint, guarantee="availability", seconds=WAIT_S):
         """Returns the first true value of the condition. `complaint` is a text or returns one."""
-        deadline = time.monotonic() + seconds * self.patience
-        while not (result := condition()):
-            if time.monotonic() > deadline:
-                text = complaint() if callable(complaint) else complaint
-                raise Violated(guarantee, f"after {seconds * self.patience} s: {text}")
-            time.sleep(0.1)
-        return result
+        try:
+            return eventually(condition, complaint, deadline_s=seconds * self.patience)
+        except NotInTime as error:
+            raise Violated(guarantee, str(error)) from error
 
     def find_leader(self):
         """Returns the leader according to most servers, or None."""
