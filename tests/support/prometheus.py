@@ -1,17 +1,16 @@
 """The installed Prometheus on a free port, with the test's configuration."""
 
-import json
 import pathlib
 import shutil
 import signal
 import subprocess
 import sys
 import tempfile
-import time
 import urllib.parse
-import urllib.request
 
+from http_client import request
 from server_process import free_port
+from waiting import eventually
 
 PROGRAM = shutil.which("prometheus")
 # About ten times what Prometheus needs to detect a change, which it delays by up to 5 s.
@@ -53,22 +52,17 @@ class Prometheus:
         """Returns the response data, or None while Prometheus is starting."""
         query = urllib.parse.urlencode(parameters)
         try:
-            with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/api/v1/{path}?{query}",
-                                        timeout=10) as answer:
-                return json.load(answer)["data"]
+            answer = request(f"127.0.0.1:{self.port}", "GET", f"/api/v1/{path}?{query}")
         except OSError:
             return None
+        return answer.json()["data"] if answer.status == 200 else None
 
     def wait_for(self, look, describe):
         """Waits until look() returns something, and returns that."""
-        deadline = time.monotonic() + DEADLINE_S
-        while time.monotonic() < deadline:
-            found = look()
-            if found:
-                return found
-            time.sleep(0.1)
-        self.log.seek(0)
-        raise AssertionError(f"not within {DEADLINE_S} s: {describe()}\n{self.log.read()[-4000:]}")
+        return eventually(look, describe, self, DEADLINE_S)
+
+    def logs(self):
+        return pathlib.Path(self.log.name).read_text(errors="replace")[-4000:]
 
     def close(self):
         for process in self.processes:

@@ -13,20 +13,17 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 import unittest
-import urllib.request
 
 from cluster import Cluster
+from http_client import request
 from server_process import ServerProcess, free_port
+from waiting import eventually_equal
 
 HAPROXY = shutil.which("haproxy") or shutil.which("haproxy", path="/usr/sbin")
 if not HAPROXY:
     print("skipped: haproxy is not installed (scripts/deps ci)")
     sys.exit(77)
-
-# HAProxy asks every 200 ms; a busy machine takes longer to react.
-DEADLINE_S = 60
 
 CONFIG = """
 global
@@ -106,10 +103,7 @@ class HaproxyTest(unittest.TestCase):
         """Servers with an address: port -> weight."""
         with socket.socket(socket.AF_UNIX) as control:
             control.settimeout(30)
-            try:
-                control.connect(str(self.control))
-            except OSError:
-                return {}
+            control.connect(str(self.control))
             control.sendall(b"show servers state shop\n")
             text = b"".join(iter(lambda: control.recv(65536), b"")).decode()
         lines = [line.split() for line in text.splitlines()[2:] if line.strip()]
@@ -117,11 +111,11 @@ class HaproxyTest(unittest.TestCase):
         return {int(words[18]): int(words[7]) for words in lines
                 if words[4] == "127.0.0.1" and words[5] == "2"}
 
-    def eventually(self, expected):
-        deadline = time.monotonic() + DEADLINE_S
-        while self.servers() != expected and time.monotonic() < deadline:
-            time.sleep(0.1)
-        self.assertEqual(self.servers(), expected, (self.directory / "log").read_text())
+    def logs(self):
+        return (self.directory / "log").read_text()
+
+    def wait_for_servers(self, expected):
+        eventually_equal(self.servers, expected, self)
 
     def test_servers_come_change_and_go(self):
         first, second = self.backend(), self.backend()
@@ -129,25 +123,22 @@ class HaproxyTest(unittest.TestCase):
         self.register(second, weight=9)
         # HAProxy counts weights up to 256: an SRV weight w of up to 65535 becomes w / 256, at
         # least 1.
-        self.eventually({first: 1, second: 1})
-        answered = set()
-        for _ in range(10):
-            with urllib.request.urlopen(f"http://127.0.0.1:{self.front}/", timeout=30) as answer:
-                answered.add(int(answer.read()))
+        self.wait_for_servers({first: 1, second: 1})
+        answered = {int(request(f"127.0.0.1:{self.front}", "GET", "/").body) for _ in range(10)}
         self.assertEqual(answered, {first, second})
         self.register(second, weight=2560)
-        self.eventually({first: 1, second: 10})
+        self.wait_for_servers({first: 1, second: 10})
         # Ten instances do not fit into a plain datagram.
         more = [20000 + n for n in range(8)]
         for port in more:
             self.register(port)
-        self.eventually({first: 1, second: 10, **{port: 1 for port in more}})
+        self.wait_for_servers({first: 1, second: 10, **{port: 1 for port in more}})
         for port in more:
             self.node.put(f"/v1/agent/service/deregister/web-{port}")
         self.node.put("/v1/agent/service/maintenance/web-" + str(first) + "?enable=true")
-        self.eventually({second: 10})
+        self.wait_for_servers({second: 10})
         self.node.put(f"/v1/agent/service/deregister/web-{second}")
-        self.eventually({})
+        self.wait_for_servers({})
 
 
 class HaproxyOfAnAgentTest(HaproxyTest):

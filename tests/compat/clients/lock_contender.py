@@ -5,27 +5,24 @@ follows the rule of leases: it works only while less than one TTL has passed sin
 renewal that was acknowledged.
 """
 
-import http.client
 import json
 import os
 import random
 import sys
 import time
 
+from http_client import request
+
 TTL_S = 1.0
 
 
 def call(port, method, target, body=None):
-    """(status, headers, body), or None if the server cannot be reached."""
+    """The answer if its status is 200, otherwise None."""
     try:
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=10)
-        connection.request(method, target, body=body)
-        answer = connection.getresponse()
-        return answer.status, answer.headers, answer.read()
+        answer = request(f"127.0.0.1:{port}", method, target, body, timeout=10)
     except OSError:
         return None
-    except http.client.HTTPException:
-        return None
+    return answer if answer.status == 200 else None
 
 
 def write(journal, word, fence):
@@ -37,8 +34,8 @@ def open_session(port):
     while True:
         sent = time.monotonic()
         answer = call(port, "PUT", "/v1/session/create", body)
-        if answer and answer[0] == 200:
-            return json.loads(answer[2])["ID"], sent
+        if answer:
+            return answer.json()["ID"], sent
         time.sleep(0.05)
 
 
@@ -47,17 +44,17 @@ def work(port, journal, chance):
     while True:
         sent = time.monotonic()
         answer = call(port, "PUT", f"/v1/session/renew/{session}")
-        if not answer or answer[0] != 200:
+        if not answer:
             session, renewed = open_session(port)
             continue
         renewed = sent
         answer = call(port, "PUT", f"/v1/kv/fight/lock?acquire={session}", str(os.getpid()))
-        if not answer or answer[0] != 200 or answer[2].strip() != b"true":
+        if not answer or answer.body.strip() != b"true":
             time.sleep(0.02)
             continue
         if time.monotonic() - renewed > TTL_S / 2:
             continue  # Too late to finish the critical section within the lease.
-        fence = answer[1]["X-Conclave-Fence"]
+        fence = answer.headers["X-Conclave-Fence"]
         write(journal, "enter", fence)
         time.sleep(chance.uniform(0.01, TTL_S / 4))
         write(journal, "leave", fence)

@@ -11,14 +11,13 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
 from server_process import ServerProcess
+from waiting import eventually
 
 PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs/use/locks.md"
 NOBODY = 65534
-START_DEADLINE_S = 60
 
 
 def find_programs():
@@ -55,11 +54,15 @@ class Postgres:
                 [*self.user, programs / "postgres", "-D", self.data, "-c", "listen_addresses=",
                  "-c", f"unix_socket_directories={folder}", "-c", "fsync=off"],
                 stdout=log, stderr=log, cwd=folder)
-        deadline = time.monotonic() + START_DEADLINE_S
-        while self.sql("SELECT 1").returncode != 0:
-            if self.process.poll() is not None or time.monotonic() > deadline:
-                raise RuntimeError((folder / "log").read_text())
-            time.sleep(0.1)
+        eventually(self.answers, "PostgreSQL does not answer", self)
+
+    def answers(self):
+        if self.process.poll() is not None:
+            raise RuntimeError(self.logs())
+        return self.sql("SELECT 1").returncode == 0
+
+    def logs(self):
+        return (self.folder / "log").read_text()
 
     def sql(self, text, fence=None):
         environment = dict(self.environment)

@@ -2,7 +2,6 @@
 
 import os
 import queue
-import time
 import unittest
 
 import etcd3gw
@@ -67,11 +66,11 @@ class Etcd3gwTest(unittest.TestCase):
         self.assertEqual(self.client.get("gw/a"), [])
 
     def test_a_lease_expires(self):
+        self.client.put("gw/a", "0")
+        next_event = self.watch("gw/a", start_revision=self.revision_of("gw/a") + 1)
         self.client.put("gw/a", "1", lease=self.client.lease(ttl=3))
-        deadline = time.monotonic() + DEADLINE_S
-        while self.client.get("gw/a"):
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.2)
+        self.assertEqual([next_event(), next_event()], [("PUT", b"1"), ("DELETE", None)])
+        self.assertEqual(self.client.get("gw/a"), [])
 
     def test_a_lock_has_one_holder(self):
         first, second = self.client.lock("door", ttl=600), self.client.lock("door", ttl=600)

@@ -1,6 +1,7 @@
 """Executes scenario steps and records the client-visible results."""
 
 import base64
+import contextlib
 import hashlib
 import json
 import re
@@ -12,6 +13,7 @@ import urllib.parse
 
 from dns_messages import dns_ask, dns_read
 from steps import SAVED
+from waiting import NotInTime, eventually
 
 # Headers that are irrelevant or compared separately. X-Conclave-... headers are Conclave
 # extensions.
@@ -48,6 +50,20 @@ def pick(reply, where):
 # ---- executing steps and recording responses
 
 
+def repeat(step, ask, read):
+    """Asks until the step's `until` holds, or its time is over. Returns the last response."""
+    response = None
+
+    def holds():
+        nonlocal response
+        response = ask()
+        return all(read(response, where) == value for where, value in (step.until or {}).items())
+
+    with contextlib.suppress(NotInTime):  # The comparison reports what differs.
+        eventually(holds, deadline_s=step.give_up)
+    return response
+
+
 def make(server, step):
     """Executes a step. Returns the client-visible result as JSON-serializable data."""
     if step.kind == "PAUSE":
@@ -80,15 +96,7 @@ def make(server, step):
     if step.meanwhile:
         later = threading.Timer(0.5, make, (server, step.meanwhile))
         later.start()
-    reply = server.ask(step.kind, path, body, **options)
-    if step.until:
-        end = time.monotonic() + step.give_up
-        while (
-            any(pick(reply, where) != value for where, value in step.until.items())
-            and time.monotonic() < end
-        ):
-            time.sleep(0.05)
-            reply = server.ask(step.kind, path, body, **options)
+    reply = repeat(step, lambda: server.ask(step.kind, path, body, **options), pick)
     if step.meanwhile:
         later.join()
     for name, where in step.save.items():
@@ -121,21 +129,16 @@ def make_raw(server, step):
 
 def make_question(server, step):
     ask = step.options
-    end = time.monotonic() + step.give_up
-    while True:
+
+    def resolve():
         try:
-            answer = dns_read(
+            return dns_read(
                 dns_ask(server.dns, server.fill(ask["name"]), ask["type"], ask["tcp"], ask["edns"])
             )
         except (OSError, struct.error, IndexError) as error:
-            answer = {"code": f"no answer: {type(error).__name__}"}
-        if (
-            not step.until
-            or all(answer.get(key) == value for key, value in step.until.items())
-            or time.monotonic() > end
-        ):
-            break
-        time.sleep(0.1)
+            return {"code": f"no answer: {type(error).__name__}"}
+
+    answer = repeat(step, resolve, dict.get)
     if ask.get("count"):  # the subset returned is random
         answer["answer"], answer["additional"] = (
             len(answer.get(section, [])) for section in ("answer", "additional")

@@ -22,7 +22,6 @@ import shlex
 import subprocess
 import sys
 import tempfile
-import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE.parents[1] / "support"))
@@ -32,6 +31,7 @@ from exchange import exchange
 from server import TIME, UUID
 from node_process import NodeProcess
 from server_process import free_port
+from waiting import NotInTime, eventually
 
 VALUES = (
     (TIME.pattern, "<time>"),
@@ -79,14 +79,19 @@ class Session:
                                    self.folder / "agent.log", cwd=folder)
 
     def __enter__(self):
-        end = time.monotonic() + 40
-        while time.monotonic() < end:
+        def has_leader():
             leader = exchange(("127.0.0.1", self.port), "GET", "/v1/status/leader")
-            if leader.status == 200 and leader.json():
-                return self
-            time.sleep(0.1)
-        self.__exit__()
-        raise SystemExit("no leader:\n" + (self.folder / "agent.log").read_text("utf-8"))
+            return leader.status == 200 and leader.json()
+
+        try:
+            eventually(has_leader, "no leader", self)
+        except NotInTime:
+            self.__exit__()
+            raise
+        return self
+
+    def logs(self):
+        return self.process.output()
 
     def __exit__(self, *_):
         self.process.stop()

@@ -1,4 +1,5 @@
-"""Sends a single HTTP request."""
+"""Sends a single HTTP request, exactly as it was recorded. The tests' client would add a header,
+and cannot read a response that comes before the whole request is sent."""
 
 import http.client
 import json

@@ -5,12 +5,12 @@ import hashlib
 import json
 import os
 import re
-import time
 import urllib.parse
 
 from exchange import exchange
 from node_process import NodeProcess
 from server_process import free_port
+from waiting import eventually
 
 # Numbers that differ between runs: only their presence and type are compared.
 MOVING_NUMBERS = {"LastIndex", "LastTerm", "LTime", "Index", "Term", "LastContact", "RTT"}
@@ -72,18 +72,15 @@ class Server:
         options.setdefault("headers", self.manager)
         return exchange(self.http, method, path, body, **options)
 
-    def settle(self, patience=40):
+    def settle(self):
         """Waits until the server has a leader and has registered itself, then collects its
         server-specific values."""
-        end = time.monotonic() + patience
-        while time.monotonic() < end:
+        def is_registered():
             checks = self.ask("GET", "/v1/health/node/n1").json()
             services = self.ask("GET", "/v1/catalog/services").json()
-            if checks and services and "consul" in services:
-                break
-            time.sleep(0.1)
-        else:
-            raise SystemExit(f"no node n1 with a check and the service consul within {patience} s")
+            return checks and services and "consul" in services
+
+        eventually(is_registered, "no node n1 with a check and the service consul")
         me = self.ask("GET", "/v1/agent/self").json()
         settings = me["DebugConfig"]
         self.own = [

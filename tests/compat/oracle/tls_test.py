@@ -8,6 +8,7 @@ settings and the results of `validate` and of starting an agent. Prints differen
 ACCEPTED, and ACCEPTED entries that no longer apply.
 """
 
+import contextlib
 import fnmatch
 import json
 import lzma
@@ -18,13 +19,15 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 from datetime import datetime
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parents[1] / "support"))
 
 from node_process import NodeProcess
 from server_process import free_port
+from waiting import NotInTime, eventually
 
-HERE = pathlib.Path(__file__).resolve().parent
 BASE = {"data_dir": "data", "node_name": "n1", "bind_addr": "127.0.0.1", "client_addr": "127.0.0.1",
         "disable_update_check": True}
 LISTENERS = ("http", "https", "dns", "server", "serf_lan", "serf_wan")
@@ -146,11 +149,10 @@ class Ours:
         path.write_text(json.dumps({**BASE, **added, "ports": ports}), encoding="utf-8")
         process = NodeProcess([self.program, "agent", "-dev", "-config-file", path.name],
                               self.folder / "log", cwd=self.folder)
-        deadline = time.monotonic() + START_DEADLINE_S
-        while process.poll() is None and time.monotonic() < deadline:
-            if "Starting server: " in process.output():
-                break
-            time.sleep(0.02)
+        with contextlib.suppress(NotInTime):  # The comparison reports the missing listeners.
+            eventually(
+                lambda: process.poll() is not None or "Starting server: " in process.output(),
+                deadline_s=START_DEADLINE_S, pause_s=0.02)
         ended = None if process.poll() is None else process.exit_code()
         process.stop()
         text = process.output()

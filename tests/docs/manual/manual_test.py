@@ -104,7 +104,7 @@ def zookeeper_server():
 @contextlib.contextmanager
 def three_servers():
     """Three servers, led by server-1. Their ids are fixed because lists are sorted by id."""
-    cluster = Cluster(0, config={"encrypt": KEY, "performance": {"raft_multiplier": 5}}, expect=3)
+    cluster = Cluster(0, config={"encrypt": KEY}, expect=3)
     for number, node_id in enumerate(NODE_IDS, 1):
         waits = {"max_query_time": "5m"} if number == 2 else {}
         cluster.add(f"server-{number}", config={"node_id": node_id, **waits})

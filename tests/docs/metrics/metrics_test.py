@@ -5,8 +5,6 @@ prefixes of names, and a metric goes to the longest prefix that matches.
 """
 
 import concurrent.futures
-import contextlib
-import http.client
 import pathlib
 import re
 import subprocess
@@ -15,6 +13,7 @@ import tempfile
 import unittest
 
 from cluster import Cluster
+from http_client import request
 from server_process import binary, free_port
 from waiting import eventually
 from zookeeper_client import connect
@@ -47,9 +46,8 @@ def exposed():
     zookeeper_port = cluster.members[0].ports["zookeeper"] = free_port()
     grpc_port = cluster.members[0].ports["grpc"] = free_port()
     with tempfile.TemporaryDirectory() as papers, cluster:
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", etcd_port)) as etcd:
-            etcd.request("POST", "/v3/kv/range", '{"key": "YQ=="}')
-            assert etcd.getresponse().status == 200
+        read = request(f"127.0.0.1:{etcd_port}", "POST", "/v3/kv/range", {"key": "YQ=="})
+        assert read.status == 200
         with connect(f"127.0.0.1:{zookeeper_port}") as zookeeper:
             zookeeper.create("/a")
         for words in (("ca", "create"), ("cert", "create", "-client")):

@@ -73,19 +73,26 @@ class RealFaults(unittest.TestCase):
                     return any(re.search(pattern, text, re.MULTILINE) for text in texts)
                 eventually(holds, f"no server shows {pattern}", cluster)
 
+            def problems():
+                """The leader may reuse an examination for seconds."""
+                return cluster.leader().get("/v1/operator/problems").text()
+
             shows("^consul_autopilot_failure_tolerance 1$")
+            eventually(lambda: "no_failure_tolerance" not in problems(),
+                       "the cluster still tolerates no failure", cluster)
             scrapes = [look()]
             cluster.leader().kill()
             shows("^consul_autopilot_healthy 0$")
-            cluster.wait_for_leader()
+            eventually(lambda: "server_unreachable" in problems(),
+                       "the killed server is not missed", cluster)
             scrapes.append(look())
             # The operator gives the server up. The risk stays.
             gone = next(one for one in cluster.members if not one.is_running())
             removed = cluster.leader().delete(f"/v1/operator/raft/peer?address={gone.rpc_address}")
             self.assertEqual(removed.status, 200, removed.text())
             shows("^consul_autopilot_healthy 1$")
-            eventually(lambda: "server_unreachable" not in cluster.leader().get(
-                "/v1/operator/problems").text(), "the removed server is still missed", cluster)
+            eventually(lambda: "server_unreachable" not in problems(),
+                       "the removed server is still missed", cluster)
             scrapes.append(look())
             cluster.leader().kill()
             shows('^conclave_problem{.*name="no_leader"')

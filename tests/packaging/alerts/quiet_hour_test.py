@@ -21,8 +21,8 @@ RESTARTS = (20, 45)
 CHECKS = 10
 # The nodes count changes of checks in real time, so in compressed time every check flaps.
 UNSCALED = "" if MINUTE_S >= 60 else "ConclaveCheckFlaps"
-# Long election timeout, so that load from other tests does not cause a leader change.
-PATIENT = {"performance": {"raft_multiplier": 5}, "autopilot": {"last_contact_threshold": "10s"}}
+# Load from other tests must not make a server count as unhealthy.
+PATIENT = {"autopilot": {"last_contact_threshold": "10s"}}
 
 
 def wait_until_over(problem, cluster):

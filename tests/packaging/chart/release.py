@@ -15,13 +15,12 @@ import subprocess
 import tempfile
 import threading
 import unittest
-import urllib.error
-import urllib.request
 
 import yaml
+from http_client import request
 from node_process import NodeProcess
 from server_process import binary
-from waiting import DEADLINE_S, eventually
+from waiting import eventually
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 CHART = ROOT / "packaging" / "helm"
@@ -114,15 +113,12 @@ class Pod:
     def ask(self, path, token=None, method="GET"):
         """Returns the status and the body."""
         token = self.release.secret["management-token"] if token is None else token
-        request = urllib.request.Request(f"https://{self.address}:8501{path}", method=method,
-                                         headers={"X-Consul-Token": token})
         try:
-            with self.release.opener.open(request, timeout=DEADLINE_S) as answer:
-                return answer.status, answer.read().decode()
-        except urllib.error.HTTPError as error:
-            return error.code, error.read().decode()
+            answer = request(f"{self.address}:8501", method, path, token=token,
+                             tls=self.release.tls)
         except OSError as error:
             return 0, str(error)
+        return answer.status, answer.text()
 
     def await_ready(self):
         eventually(lambda: self.ask("/v1/agent/ready", "")[0] == 200)
@@ -139,8 +135,6 @@ class Release(contextlib.AbstractContextManager):
         self.objects, self.pods, self.replicas = {}, {}, None
         self.tls = ssl.create_default_context(cadata=self.secret["ca.crt"])
         self.tls.check_hostname = False
-        self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
-                                                  urllib.request.HTTPSHandler(context=self.tls))
         self.api = self.serve_api()
 
     def __exit__(self, error, *_):

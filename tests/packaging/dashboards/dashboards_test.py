@@ -3,13 +3,13 @@ metrics listener, and one on its HTTP API."""
 
 import concurrent.futures
 import contextlib
-import http.client
 import json
 import pathlib
 import re
 import unittest
 
 import prometheus
+from http_client import request
 from server_process import ServerProcess, free_port
 from waiting import eventually
 from zookeeper_client import connect
@@ -49,9 +49,7 @@ def fill(server, pool):
         server.put(f"/v1/once/{name}/end?fence={fence}&exit={code}")
     server.put("/v1/once/running?per=24h&ttl=10m")
     ports = server.config["ports"]
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", ports["etcd"])) as etcd:
-        etcd.request("POST", "/v3/kv/range", '{"key": "YQ=="}')
-        etcd.getresponse()
+    request(f"127.0.0.1:{ports['etcd']}", "POST", "/v3/kv/range", {"key": "YQ=="})
     with connect(f"127.0.0.1:{ports['zookeeper']}") as zookeeper:
         zookeeper.create("/a")
 

@@ -7,10 +7,10 @@ Oracle: the client's own code and test suite; it raises an exception for every u
 import re
 import sys
 import threading
-import time
 import unittest
 
 from server_process import ServerProcess, free_port
+from waiting import eventually, eventually_equal
 
 try:
     import consul
@@ -18,16 +18,6 @@ try:
 except ImportError:
     print("skipped: python3-consul is not installed")
     sys.exit(77)
-
-
-def eventually(condition, what, seconds=30):
-    deadline = time.monotonic() + seconds
-    while time.monotonic() < deadline:
-        value = condition()
-        if value:
-            return value
-        time.sleep(0.05)
-    raise AssertionError(f"not within {seconds} s: {what}")
 
 
 class Http(consul.std.HTTPClient):
@@ -193,7 +183,7 @@ class PythonConsulTest(unittest.TestCase):
             (agent.check.ttl_fail, 0),
         ):
             self.assertIs(verb(check_id), True)
-            eventually(lambda: passing() == expected, f"{expected} passing")
+            eventually_equal(passing, expected)
         agent.service.deregister("py-ttl")
 
     def test_tcp_and_http_checks_are_run(self):
@@ -205,7 +195,7 @@ class PythonConsulTest(unittest.TestCase):
             self.client.agent.service.register(name, check=check)
             eventually(
                 lambda name=name: self.client.health.service(name, passing=True)[1],
-                f"{name} passes",
+                f"{name} does not pass",
             )
             self.client.agent.service.deregister(name)
         self.client.agent.service.register(
@@ -213,7 +203,7 @@ class PythonConsulTest(unittest.TestCase):
         )
         eventually(
             lambda: "refused" in self.client.agent.checks()["service:py-dead"]["Output"],
-            "py-dead is refused",
+            "py-dead is not refused",
         )
         self.client.agent.service.deregister("py-dead")
 
@@ -292,7 +282,7 @@ class PythonConsulTest(unittest.TestCase):
         made = query.create("py-query", name="py-q", onlypassing=True, tags=["a"], ttl="3s")["ID"]
         self.assertEqual(query.get(made)[0]["Service"]["Tags"], ["a"])
         self.assertIn(made, [one["ID"] for one in query.list()])
-        found = eventually(lambda: query.execute("py-q")["Nodes"], "py-query is found")
+        found = eventually(lambda: query.execute("py-q")["Nodes"], "py-query is not found")
         self.assertEqual([one["Service"]["ID"] for one in found], ["py-query"])
         self.assertEqual(query.execute("py-q", near="_agent", limit=1)["DNS"]["TTL"], "3s")
         self.assertEqual(query.explain("py-q")["Query"]["ID"], made)

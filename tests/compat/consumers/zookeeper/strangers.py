@@ -6,7 +6,6 @@ FOLDER has ca.crt, and stranger.crt and stranger.key, which the CA has signed fo
 user of etcd. It prints "refused" once for each kind of attempt, and "OPEN" whenever one succeeds.
 """
 
-import http.client
 import json
 import pathlib
 import ssl
@@ -15,27 +14,23 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "support"))
 
+from http_client import request
 from zookeeper_client import ZooKeeper, ZooKeeperError
 
 FOLDER = pathlib.Path(sys.argv[1])
 ALL_KEYS = json.dumps({"key": "AA==", "range_end": "AA==", "limit": 1})
 
 
-def fetch(connection, method, path, body=None):
-    try:
-        connection.request(method, path, body)
-        response = connection.getresponse()
-        return response.read() if response.status == 200 else b""
-    finally:
-        connection.close()
+def fetch(address, method, path, body=None, tls=None):
+    answer = request(address, method, path, body, tls=tls, timeout=5)
+    return answer.body if answer.status == 200 else b""
 
 
 def reads_etcd(host, certified):
     tls = ssl.create_default_context(cafile=FOLDER / "ca.crt")
     if certified:
         tls.load_cert_chain(FOLDER / "stranger.crt", FOLDER / "stranger.key")
-    connection = http.client.HTTPSConnection(host, 2379, timeout=5, context=tls)
-    return b'"kvs"' in fetch(connection, "POST", "/v3/kv/range", ALL_KEYS)
+    return b'"kvs"' in fetch(f"{host}:2379", "POST", "/v3/kv/range", ALL_KEYS, tls)
 
 
 def reads_znode(host):
@@ -48,7 +43,7 @@ def reads_znode(host):
 
 
 def reads_backup(host):
-    return fetch(http.client.HTTPConnection(host, 8500, timeout=5), "GET", "/v1/snapshot")
+    return fetch(f"{host}:8500", "GET", "/v1/snapshot")
 
 
 ATTEMPTS = {"etcd": lambda host: reads_etcd(host, False),
@@ -65,7 +60,7 @@ def main():
                     is_open = attempt(host)
                 except ConnectionRefusedError:
                     continue
-                except (OSError, http.client.HTTPException, ZooKeeperError):
+                except (OSError, ZooKeeperError):
                     is_open = False
                 if is_open or name not in refused:
                     print("OPEN" if is_open else "refused", name, host, flush=True)
