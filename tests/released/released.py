@@ -21,9 +21,6 @@ import subprocess
 import sys
 import tarfile
 import tempfile
-import time
-import urllib.error
-import urllib.request
 
 HERE = pathlib.Path(__file__).resolve().parent
 JWT = HERE.parent / "compat" / "oracle" / "jwt.json"
@@ -34,6 +31,7 @@ import released_etcd as etcd
 import released_level9 as level9
 import released_level10 as level10
 import zookeeper_released as zookeeper
+from http_client import request
 from server_process import ServerProcess, free_port
 from waiting import eventually
 
@@ -76,6 +74,7 @@ MIRROR_READS = ["/v1/operator/datacenters", "/v1/kv/mirrored/a"]
 # token's responses show that they still work.
 VOLATILE = {"Output", "LTime", "Status", "CreateIndex", "ModifyIndex", "Datacenters", "SecretID",
             "Nodes", "Done", "Missed", "AgeMilliseconds", "Problem"}
+IDENTITIES = "/v1/zookeeper/identities"
 WRITTEN_LAST = "last"  # Written after the responses were recorded, so it is only in the log.
 
 
@@ -96,15 +95,11 @@ class Server(ServerProcess):
 
     def etcd(self, path, body):
         """Returns the status and the response."""
-        url = f"http://127.0.0.1:{self.config['ports']['etcd']}{path}"
-        request = urllib.request.Request(url, json.dumps(body).encode(), {"Authorization": MANAGER})
-        try:
-            with urllib.request.urlopen(request, timeout=60) as response:
-                return response.status, json.load(response)
-        except urllib.error.HTTPError as error:
-            return error.code, json.load(error)
+        answer = request(f"127.0.0.1:{self.config['ports']['etcd']}", "POST", path, body,
+                         {"Authorization": MANAGER})
+        return answer.status, answer.json()
 
-    def answer(self, path):
+    def answer(self, path, volatile=VOLATILE):
         if path == zookeeper.LOGIN:
             return zookeeper.log_in(self)
         if path in backups.READS:
@@ -120,7 +115,7 @@ class Server(ServerProcess):
         if path == STREAM:
             events = map(json.loads, answer.body.splitlines())
             return [steady(event) for event in events if event["Kind"] == "service"]
-        return steady(answer.json()) if answer.status == 200 and answer.body else None
+        return steady(answer.json(), volatile) if answer.status == 200 and answer.body else None
 
     def change(self, method, path, body=None):
         answer = self.request(method, path, body)
@@ -129,11 +124,12 @@ class Server(ServerProcess):
         return answer
 
 
-def steady(value):
+def steady(value, volatile=VOLATILE):
     if isinstance(value, dict):
-        return {k: steady(v) for k, v in sorted(value.items()) if k not in VOLATILE}
+        return {k: steady(v, volatile) for k, v in sorted(value.items()) if k not in volatile}
     if isinstance(value, list):
-        return sorted((steady(v) for v in value), key=lambda v: json.dumps(v, sort_keys=True))
+        return sorted((steady(v, volatile) for v in value),
+                      key=lambda v: json.dumps(v, sort_keys=True))
     return value
 
 
@@ -175,7 +171,11 @@ def fill(server):
     server.change("PUT", "/v1/operator/autopilot/configuration", {
         "CleanupDeadServers": False, "LastContactThreshold": "300ms", "MaxTrailingLogs": 999,
         "ServerStabilizationTime": "7s"})
-    time.sleep(6)  # Coordinates are written every 5 seconds; the agent syncs.
+    eventually(lambda: "db1" in server.get("/v1/coordinate/nodes").text(),
+               "the coordinate is not written", server)
+    eventually(lambda: {"heartbeat", "service:api-1"} <= {
+        check["CheckID"] for check in server.get(f"/v1/health/node/{server.node}").json()},
+        "the catalog lacks the agent's checks", server)
 
 
 def fill_access_control(server):
@@ -361,8 +361,10 @@ def compare(what, expected, server):
     """Returns the number of responses that differ."""
     differences = 0
     for path, want in expected.items():
-        got = server.answer(path)
-        if path in (*MIRROR_READS, "/v1/zookeeper/identities"):
+        # An identity without a password must stay usable in any cluster. Its archive records that.
+        has_problems = path == IDENTITIES and all("Problem" in one for one in want)
+        got = server.answer(path, VOLATILE - {"Problem"} if has_problems else VOLATILE)
+        if path in MIRROR_READS:
             want = steady(want)
         if path.startswith("/v1/kv/?"):
             got = [one for one in got
