@@ -25,6 +25,12 @@ SERVICES = (
     ("b9", {"Name": "db", "Address": "10.2.0.7", "Port": 5432,
             "TaggedAddresses": {"wan": PUBLIC, "wan_ipv4": PUBLIC}}),
     ("b9", {"Name": "cache", "Address": "10.2.0.8", "Port": 6379}))
+# Only these reads may lag behind a write, so every other first answer must be right.
+LAGGING = {
+    ("a9", "catalog/service/stays"),  # The agent syncs its new service in the background.
+    ("a9", "listed.query.consul"),  # The agent's DNS cache follows the catalog.
+    ("b1", "event/list?name=deploy"),  # An event reaches each node by itself.
+    ("b9", "event/list?name=deploy")}
 
 
 class Node(ServerProcess):
@@ -120,8 +126,8 @@ class Recording(unittest.TestCase):
         for step in steps:
             node, recorded = nodes[step["node"]], step.get("answer", {})
             ours = perform(node, step)
-            # Agents register services, and caches follow the catalog, a moment later.
-            if not agrees(ours, recorded) and step.get("method", "GET") == "GET":
+            may_lag = (node.node, step.get("path") or step.get("dns")) in LAGGING
+            if may_lag and not agrees(ours, recorded):
                 eventually(lambda node=node, step=step: agrees(perform(node, step), step["answer"]),
                            f"{step}: {ours}")
             else:
