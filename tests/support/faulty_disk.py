@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 
 from cluster import Member
+from server_process import compiler
 
 SOURCE = pathlib.Path(__file__).resolve().parents[1] / "soak" / "testbed" / "faulty_hardware.cc"
 FOREVER_MS = 3_600_000
@@ -17,7 +18,7 @@ FOREVER_MS = 3_600_000
 def built_library():
     """Returns the library's directory, which lasts as long as this process."""
     directory = tempfile.TemporaryDirectory()
-    subprocess.run(["clang++-19", "-std=c++20", "-shared", "-fPIC", "-fno-threadsafe-statics",
+    subprocess.run([compiler(), "-std=c++20", "-shared", "-fPIC", "-fno-threadsafe-statics",
                     "-o", f"{directory.name}/disk.so", SOURCE], check=True)
     return directory
 

@@ -9,7 +9,7 @@ import socket
 import subprocess
 import unittest
 
-from server_process import ServerProcess
+from server_process import ServerProcess, compiler
 from surroundings import PlatformTest
 from waiting import eventually
 
@@ -19,7 +19,7 @@ TOO_LONG = "Shutdown took too long"
 
 def build_library(folder):
     library = folder / "calls.so"
-    subprocess.run(["clang++-19", "-std=c++20", "-shared", "-fPIC", "-fno-threadsafe-statics",
+    subprocess.run([compiler(), "-std=c++20", "-shared", "-fPIC", "-fno-threadsafe-statics",
                     "-o", library, pathlib.Path(__file__).with_name("hung_calls.cc")], check=True)
     return library
 
