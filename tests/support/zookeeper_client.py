@@ -22,6 +22,7 @@ import types
 from concurrent.futures import Future
 
 import zookeeper_wire as wire
+from closed_server import ClosedServer
 from cluster import Cluster
 from server_process import ServerProcess, free_port
 from waiting import eventually
@@ -373,6 +374,10 @@ class ZooKeeperServer(ServerProcess):
         if wait:
             wait_for_port(self)
         return self
+
+
+class ClosedZooKeeperServer(ZooKeeperServer, ClosedServer):
+    """A default-deny server with a ZooKeeper port."""
 
 
 def open_zookeeper_port(member):

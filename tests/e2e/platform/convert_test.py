@@ -3,27 +3,22 @@
 Oracle: docs/migrate/etcd.md and docs/migrate/zookeeper.md.
 """
 
-import http.client
 import os
-import socket
 import ssl
 import subprocess
 import unittest
 
-from closed_server import MANAGER, UNKNOWN_SECRET, ClosedServer
+from closed_server import MANAGER, UNKNOWN_SECRET
+from http_client import request
 from server_process import ServerProcess, binary, free_port
 from surroundings import PlatformTest
 from waiting import eventually
-from zookeeper_client import ZooKeeper, ZooKeeperError, ZooKeeperServer, connect, four_letters
+from zookeeper_client import ClosedZooKeeperServer, ZooKeeper, ZooKeeperError, connect, four_letters
 
 JAAS = """Server {
   org.apache.zookeeper.server.auth.DigestLoginModule required
   user_kafka="s3cret 1" user_solr="s3cret 2";
 };"""
-
-
-class ClosedZooKeeperServer(ZooKeeperServer, ClosedServer):
-    pass
 
 
 def conclave(*words):
@@ -47,16 +42,11 @@ class Convert(PlatformTest):
         return context
 
     def etcd_status(self, address, with_certificate):
-        connection = http.client.HTTPConnection("localhost")
-        family = socket.AF_UNIX if isinstance(address, str) else socket.AF_INET
-        with self.tls(with_certificate).wrap_socket(socket.socket(family),
-                                                    server_hostname="localhost") as connection.sock:
-            try:
-                connection.sock.connect(address)
-                connection.request("GET", "/version")
-                return connection.getresponse().status
-            except OSError:
-                return None
+        tls = self.tls(with_certificate)
+        try:
+            return request(address, "GET", "/version", tls=tls, server_name="localhost").status
+        except OSError:
+            return None
 
     def test_one_server_has_both_ports_and_they_are_as_closed_as_their_sources(self):
         self.certificates("server", "cli")
@@ -83,7 +73,7 @@ client-transport-security: {{cert-file: {certificate}, key-file: {key},
         server = self.enterContext(
             ServerProcess(arguments=["-config-dir", str(self.scratch / "conf")]))
         self.assertIn("etcd's variables (ETCD_LISTEN_CLIENT_URLS)", server.log())
-        for address in (("127.0.0.1", etcd), f"{self.scratch}/etcd.sock"):
+        for address in (f"127.0.0.1:{etcd}", f"{self.scratch}/etcd.sock"):
             self.assertEqual(self.etcd_status(address, True), 200)
             self.assertIsNone(self.etcd_status(address, False))
 

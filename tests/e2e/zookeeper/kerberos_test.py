@@ -11,17 +11,13 @@ import unittest
 
 import gssapi
 import zookeeper_wire as wire
-from closed_server import MANAGER, ClosedServer
+from closed_server import MANAGER
 from server_process import free_port
 from waiting import eventually
-from zookeeper_client import ZooKeeper, ZooKeeperServer, code_of
+from zookeeper_client import ClosedZooKeeperServer, ZooKeeper, ZooKeeperServer, code_of
 
 SERVICE, KAFKA, FOREIGNER = "zookeeper/zk@OWN.TEST", "kafka/host@OWN.TEST", "kafka@FAR.TEST"
 REALMS = {"OWN.TEST": (SERVICE, KAFKA, "HTTP/zk@OWN.TEST"), "FAR.TEST": (FOREIGNER,)}
-
-
-class ClosedZooKeeperServer(ZooKeeperServer, ClosedServer):
-    pass
 
 
 def md5(text):
@@ -105,7 +101,7 @@ class Kerberos(unittest.TestCase):
         fresh = self.context().step()
         for bad in (ticket, fresh[:-1], fresh[:-9] + bytes(9), b"\x60", b"\x60" * 100_000):
             self.assertEqual(code_of(send, self.client(), bad), "AuthFailed")
-        self.assertIn("replay", self.server.log())
+        eventually(lambda: "replay" in self.server.log(), "the replay is not logged", self.server)
         for options in ({"service": "HTTP/zk@OWN.TEST"}, {"choice": b"\4\0\1\0"},
                         {"choice": b"\1"}, {"choice": b"\1\0\0\0super@OWN.TEST"}):
             self.assertEqual(code_of(self.log_in, **options), "AuthFailed", options)

@@ -12,18 +12,15 @@ import unittest
 
 import grpc
 import zookeeper_wire as wire
-from closed_server import MANAGER, ClosedServer
+from closed_server import MANAGER
 from etcd_client import Etcd, EtcdServer
 from etcd_client import code_of as etcd_code_of
 from server_process import free_address
 from waiting import eventually
-from zookeeper_client import DEADLINE_S, ZooKeeper, ZooKeeperServer, code_of, dial, four_letters
+from zookeeper_client import (DEADLINE_S, ClosedZooKeeperServer, ZooKeeper, ZooKeeperServer,
+                              code_of, dial, four_letters)
 
 PRIVATE = [(wire.ALL, *wire.digest_id("alice:secret"))]
-
-
-class ClosedZooKeeperServer(ZooKeeperServer, ClosedServer):
-    pass
 
 
 class ServerWithBothPorts(ZooKeeperServer, EtcdServer):

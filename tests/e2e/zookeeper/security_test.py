@@ -14,8 +14,8 @@ import zookeeper_wire as wire
 from closed_server import CLOSED, MANAGER, UNKNOWN_SECRET, ClosedServer
 from server_process import free_address, free_port
 from waiting import eventually
-from zookeeper_client import (DEADLINE_S, ZooKeeper, ZooKeeperError, ZooKeeperServer, code_of,
-                              connect, four_letters)
+from zookeeper_client import (DEADLINE_S, ClosedZooKeeperServer, ZooKeeper, ZooKeeperError,
+                              ZooKeeperServer, code_of, connect, four_letters)
 
 ANONYMOUS = "00000000-0000-0000-0000-000000000002"
 READ_APP = 'znode_prefix "/app" { policy = "read" }'
@@ -24,10 +24,6 @@ READING = {"get", "exists", "children", "acl", "watch", "recursive", "count", "c
 EVERYTHING = READING | {"create", "set", "set_acl", "multi", "delete"}
 PRIVATE = [(wire.ALL, *wire.digest_id("alice:secret"))]
 WORDS = ("srvr", "stat", "mntr", "conf", "cons", "wchs", "dump")
-
-
-class ClosedZooKeeperServer(ZooKeeperServer, ClosedServer):
-    pass
 
 
 def rights_of(client, path="/app"):
