@@ -17,8 +17,7 @@ class MemberWithNames(ServerWithNames, Member):
 
 class Outages(Case):
     def test_a_refusal_at_the_leader_alone_and_a_pick_without_a_leader(self) -> None:
-        cluster = Cluster(0, expect=3, config=ON | {
-            "performance": {"raft_multiplier": 1, "rpc_hold_timeout": "3s"}})
+        cluster = Cluster(0, expect=3, config=ON | {"performance": {"rpc_hold_timeout": "3s"}})
         cluster.members += [MemberWithNames(name, cluster) for name in "abc"]
         self.addCleanup(cluster.start().close)
         server = cluster.members[0]

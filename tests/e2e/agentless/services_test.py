@@ -93,7 +93,7 @@ class ThreeServers(Case):
     def setUpClass(cls):
         cls.cluster = Cluster(3, config=ON)
         for member, threads in zip(cls.cluster.members, (0, 2, 2), strict=True):
-            member.extra = {"performance": {"raft_multiplier": 1, "front_threads": threads}}
+            member.extra = {"performance": {"front_threads": threads}}
         cls.addClassCleanup(cls.cluster.start().close)
 
     def setUp(self):

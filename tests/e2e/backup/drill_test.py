@@ -25,8 +25,7 @@ from waiting import eventually
 from zookeeper_client import ZooKeeperCluster
 
 PAGE = (pathlib.Path(__file__).resolve().parents[3] / "docs" / "operate/backups.md").read_text()
-# A long election timeout, so that load from other tests does not cause a leader change.
-CONFIG = {"performance": {"raft_multiplier": 3}, "leave_on_terminate": False}
+CONFIG = {"leave_on_terminate": False}
 SHIP_OFTEN = "-ship-interval 500ms -retain 4"
 WEB = {"name": "web", "check": {"id": "alive", "ttl": "1h", "status": "passing"}}
 RESTORE_INTO_NEW_CLUSTER = """

@@ -12,16 +12,14 @@ import pathlib
 import random
 import tempfile
 import threading
-import time
 import unittest
 import uuid
-from http.client import HTTPException
 
 from datacenters import Datacenters
 from waiting import eventually
 
 MANAGER = "0c9f6d0e-3a51-4b8c-9d27-5e1f8a4b7c63"
-CONFIG = {"primary_datacenter": "dc1", "performance": {"raft_multiplier": 2}, "acl": {
+CONFIG = {"primary_datacenter": "dc1", "acl": {
     "enabled": True, "default_policy": "deny",
     "tokens": {"initial_management": MANAGER, "agent": MANAGER, "replication": MANAGER}}}
 SLOTS = 5
@@ -38,7 +36,7 @@ class Clients:
 
     def ask(self, method, target, body=None, token=MANAGER, headers=None):
         """Asks any server of dc2, and returns None if it fails."""
-        with contextlib.suppress(OSError, HTTPException):
+        with contextlib.suppress(OSError):
             answer = random.choice(self.dc2.members).request(
                 method, target, body, {"X-Consul-Token": token, **(headers or {})})
             return answer if answer.status < 500 else None
@@ -169,7 +167,7 @@ class Faults(unittest.TestCase):
         datacenter.operate("snapshot", "save", self.backup)
         saved = set(clients.acknowledged)
         with self.working():
-            time.sleep(0.1)
+            pass  # The clients write what the backup lacks.
         datacenter.operate("snapshot", "restore", self.backup)
         if datacenter is self.dc1:
             self.dc2.wait_for_mirror("stopped")

@@ -15,7 +15,7 @@ import tempfile
 import time
 import unittest
 
-from cluster import SHORT_LOG
+from cluster import QUICK_ELECTIONS, SHORT_LOG
 from etcd_client import ALL_KEYS, EtcdCluster, gateway, put_op
 from history_checks import Checker
 from history_clients import MANY, REGISTERS, Clients
@@ -48,7 +48,8 @@ class Histories(unittest.TestCase):
     def setUp(self):
         # On a busy machine, a follower is away for so long that autopilot would remove it.
         self.cluster = EtcdCluster(3, {"etcd": {"progress_notify_interval": "200ms"},
-                                       "autopilot": {"cleanup_dead_servers": False}, **SHORT_LOG})
+                                       "autopilot": {"cleanup_dead_servers": False},
+                                       **QUICK_ELECTIONS, **SHORT_LOG})
         self.addCleanup(self.cluster.close)
         self.cluster.start()
         self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))

@@ -14,7 +14,7 @@ from zookeeper_client import connect, open_zookeeper_port
 
 LIMIT = 10 << 20
 CONFIG = {"etcd": {"max_request_bytes": LIMIT, "max_txn_ops": 16384},
-          "zookeeper": {"max_request_bytes": LIMIT}, "performance": {"raft_multiplier": 5}}
+          "zookeeper": {"max_request_bytes": LIMIT}}
 DATA = random.Random(1).randbytes(LIMIT - 100)
 VALUE = DATA.decode("latin-1")
 

@@ -12,7 +12,7 @@ class Retries(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         # A long election timeout, so that a busy machine does not change the leader.
-        cls.cluster = cls.enterClassContext(EtcdCluster(3, {"performance": {"raft_multiplier": 5}}))
+        cls.cluster = cls.enterClassContext(EtcdCluster(3))
 
     def setUp(self):
         self.name = self.id()

@@ -118,8 +118,7 @@ class OneServer(unittest.TestCase):
 
 class ThreeServers(unittest.TestCase):
     def setUp(self):
-        # A long election timeout, so that a busy machine does not change the leader.
-        self.cluster = self.enterContext(EtcdCluster(3, {"performance": {"raft_multiplier": 3}}))
+        self.cluster = self.enterContext(EtcdCluster(3))
         self.etcds = {member: self.enterContext(Etcd(member.etcd_address))
                       for member in self.cluster.members}
         self.leader, self.followers = self.cluster.leader(), self.cluster.followers()

@@ -28,7 +28,7 @@ class Removals(unittest.TestCase):
     @classmethod
     def setUpClass(cls) -> None:
         os.environ["CONCLAVE_TEST_THRESHOLDS"] = "step_rows=1,removal_slice=1,etcd_step_keys=1"
-        cls.cluster = cls.enterClassContext(AllPorts(3, {"performance": {"raft_multiplier": 5}}))
+        cls.cluster = cls.enterClassContext(AllPorts(3))
 
     def setUp(self) -> None:
         self.server = self.cluster.followers()[0]

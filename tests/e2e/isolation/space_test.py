@@ -118,8 +118,7 @@ def state_bytes(member):
 
 class Defragmenting(unittest.TestCase):
     def test_all_files_shrink_under_writes_and_no_write_is_lost(self):
-        cluster = self.enterContext(EtcdCluster(3, {"performance": {"raft_multiplier": 5},
-                                                    "storage": {"checkpoint_interval": "1s"}}))
+        cluster = self.enterContext(EtcdCluster(3, {"storage": {"checkpoint_interval": "1s"}}))
         leader = cluster.wait_until_complete()
         etcd = self.enterContext(Etcd(leader.etcd_address))
         for number in range(30):

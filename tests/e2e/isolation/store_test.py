@@ -28,7 +28,7 @@ class SmallColdStore(unittest.TestCase):
     def test_writes_through_all_servers_survive_a_kill(self):
         self.enterContext(mock.patch.dict(
             os.environ, CONCLAVE_TEST_THRESHOLDS="memtable_bytes=32768,cold_faults=1"))
-        cluster = self.enterContext(Cluster(3, {"performance": {"raft_multiplier": 5}}))
+        cluster = self.enterContext(Cluster(3))
         cluster.wait_until_complete()
         with concurrent.futures.ThreadPoolExecutor(WRITERS) as writers:
             list(writers.map(self.write, 2 * cluster.members, range(WRITERS)))

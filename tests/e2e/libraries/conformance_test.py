@@ -9,7 +9,7 @@ import unittest
 from typing import NamedTuple
 
 from closed_server import ClosedServer
-from cluster import Cluster
+from cluster import QUICK_ELECTIONS, Cluster
 from holders import COMMAND, SOURCES, Client, build
 from scenario import CASES, LIBRARY_CASES, Stage, three_ttls_and_a_killed_leader
 
@@ -82,7 +82,7 @@ class Conformance(SideBySide):
     def test_every_client_passes_every_case(self) -> None:
         libraries = [build(language, self.scratch) for language in SOURCES]
         clients = [*libraries, COMMAND]
-        cluster = self.enterContext(Cluster(3))
+        cluster = self.enterContext(Cluster(3, QUICK_ELECTIONS))  # Leases span the election.
         thread = self.enterContext(concurrent.futures.ThreadPoolExecutor(1))
         runs = {"killed leader": thread.submit(three_ttls_and_a_killed_leader, clients, cluster)}
         for case in CASES | LIBRARY_CASES:

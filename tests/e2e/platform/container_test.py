@@ -83,7 +83,7 @@ class Container(PlatformTest):
             self.assertEqual(node.get("/v1/agent/live").status, 200)
         cluster = Cluster(2, {"autopilot": {"server_stabilization_time": "1h"},
                               "leave_on_terminate": False,
-                              "performance": {"node_lease_ttl": "3s", "raft_multiplier": 1}})
+                              "performance": {"node_lease_ttl": "3s"}})
         self.addCleanup(cluster.close)
         first, second = cluster.members
         agent = cluster.add_agent("agent").start(wait=False)

@@ -19,7 +19,7 @@ class HungState(unittest.TestCase):
         scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         settings = [f"LD_PRELOAD={build_library(scratch)}", "HUNG_FILE=data.mdb",
                     f"CONCLAVE_TEST_THRESHOLDS=memtable_bytes={MEMTABLE_BYTES}"]
-        cluster = Cluster(3, {"performance": {"raft_multiplier": 2}})
+        cluster = Cluster(3)
         for server in cluster.members:
             server.command = lambda own=server.command, marker=scratch / server.node: [
                 "env", *settings, f"HUNG_WHILE={marker}", *own()]

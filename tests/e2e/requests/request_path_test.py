@@ -41,7 +41,7 @@ WRITE_ALL = 'key_prefix "" { policy = "write" } znode_prefix "" { policy = "writ
 # The ZooKeeper port disconnects a client that has no rule at all.
 WRITE_NONE = 'znode "/elsewhere" { policy = "read" }'
 # With these, no request and no session times out while a case keeps a server from its leader.
-PATIENT = {"performance": {"raft_multiplier": 2, "rpc_hold_timeout": "100s"},
+PATIENT = {"performance": {"rpc_hold_timeout": "100s"},
            "zookeeper": {"max_session_timeout": "120s"}}
 PAST_GRACE_S = 1.5  # A write is dropped only once it is a second old.
 

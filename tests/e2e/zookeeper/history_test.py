@@ -13,6 +13,7 @@ import time
 import unittest
 
 import zookeeper_wire as wire
+from cluster import QUICK_ELECTIONS
 from history_checks import Checker, Entry
 from history_clients import FOLDERS, REGISTERS, Locker, Subscriber, Writer
 from hosts import HostCluster, enter_own_network
@@ -28,7 +29,8 @@ class Histories(unittest.TestCase):
     def setUp(self):
         self.cluster = HostCluster(3, {"zookeeper": {"min_session_timeout": "1s",
                                                      "max_session_timeout": "2m"},
-                                       "autopilot": {"cleanup_dead_servers": False}})
+                                       "autopilot": {"cleanup_dead_servers": False},
+                                       **QUICK_ELECTIONS})
         self.addCleanup(self.cluster.close)
         for member in self.cluster.members:
             open_zookeeper_port(member)
@@ -110,16 +112,19 @@ class Histories(unittest.TestCase):
 
     def suffer(self, fault, member):
         """The server must fall silent so early that its client gives up before its session ends."""
+        def has_expired():
+            if not waiter.events.empty():
+                return True
+            holder.send(wire.exists(path))
+            return False
+
         with self.patient_client(self.others(member)[0]) as waiter:
             holder, path = self.stubborn_holder(member)
             waiter.sync()
             with fault(member):
-                is_gone = not waiter.exists(path, watch=True)
-                deadline = time.monotonic() + DEADLINE_S
-                while not is_gone and waiter.events.empty():
-                    self.assertLess(time.monotonic(), deadline, "the session does not expire")
-                    holder.send(wire.exists(path))
-                    time.sleep(0.05)
+                if waiter.exists(path, watch=True):
+                    eventually(has_expired, "the session does not expire", self.cluster,
+                               pause_s=0.05)
                 taken = time.monotonic()
                 if fault != self.paused:
                     self.assertTrue(holder.closed.wait(DEADLINE_S), "the connection stays open")

@@ -331,9 +331,8 @@ class Restarts(Case):
 class ThreeServers(Case):
     @classmethod
     def setUpClass(cls):
-        # A long election timeout, so that a busy machine does not change the leader.
-        cls.cluster = cls.enterClassContext(ZooKeeperCluster(
-            3, {"performance": {"raft_multiplier": 3, "front_threads": 2}}))
+        cls.cluster = cls.enterClassContext(
+            ZooKeeperCluster(3, {"performance": {"front_threads": 2}}))
         cls.agent = cls.cluster.add_agent("agent").start(wait=False).wait_until_listed()
         # Each server publishes the address of its port some time after it begins to serve.
         for node in cls.cluster.members:

@@ -138,9 +138,7 @@ def main():
         return record(names, options.record)
     assert set(read_recording()) == set(run.SCENARIOS), "the recording has other scenarios"
     assert all(name.startswith("odd-") for name, _ in ACCEPTED.keys() - DOCUMENTED.keys())
-    # A long election timeout, so that a busy machine does not change the leader.
-    with (ZooKeeperServer() as server,
-          ZooKeeperCluster(3, {"performance": {"raft_multiplier": 5}}) as cluster):
+    with ZooKeeperServer() as server, ZooKeeperCluster(3) as cluster:
         return 1 if replay(names, [[server], cluster.members], None if options.all else 3) else 0
 
 
