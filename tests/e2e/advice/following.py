@@ -21,7 +21,6 @@ import shlex
 import struct
 import subprocess
 import tempfile
-import time
 import unittest
 from collections.abc import Callable
 from typing import Any
@@ -32,6 +31,7 @@ from datacenters import Datacenter
 from faulty_disk import FaultyMember
 from server_process import binary, free_address
 from stand_ins import STAND_INS
+from waiting import eventually
 
 Finding = dict[str, Any]
 Test = Callable[[Any], None]
@@ -39,6 +39,7 @@ Test = Callable[[Any], None]
 DECLARED_RULES: set[str] = set()
 # Some problems begin or end only after a minute.
 DEADLINE_S = 150
+PAUSE_S = 2  # Each attempt starts a process.
 # A report with one of these says nothing about the problems that it lacks.
 PARTIAL = {"agent_not_responding", "agent_cut_off", "not_bootstrapped", "no_leader", "not_checked",
            "server_unreachable"}
@@ -144,16 +145,15 @@ class AdviceCase(unittest.TestCase):
 
     def await_report(self, holds: Callable[[list[Finding]], Any], complaint: str) -> Any:
         """Runs `doctor` until `holds` returns a true value, and returns that."""
-        deadline, pause_s = time.monotonic() + DEADLINE_S, 0.1
-        while True:
+        report: list[Finding] = []
+
+        def examine() -> Any:
+            nonlocal report
             done = self.node.run("doctor", "-format=json", *self.doctor_flags,
                                  environment=self.environment(self.node))
             report = json.loads(done.stdout)
-            if result := holds(report):
-                return result
-            if time.monotonic() > deadline:
-                self.fail(f"{complaint}: {report}\n{self.site.logs()}")
-            time.sleep(pause_s := min(pause_s * 1.5, 2))
+            return holds(report)
+        return eventually(examine, lambda: f"{complaint}: {report}", self.site, DEADLINE_S, PAUSE_S)
 
     def find(self, rule: str, says: str = "") -> Finding:
         """Waits for the problem, and keeps its advice until it has ended."""
@@ -184,17 +184,21 @@ class AdviceCase(unittest.TestCase):
         line = self.command_of(rule, quoted, **blanks)
         if named := re.search(r"Run the command on (\S+)\.$", self.find(rule)["Problem"]):
             (on,) = (one for one in self.site.members + self.site.agents if one.node == named[1])
-        deadline = time.monotonic() + DEADLINE_S
-        while True:
+        if not shows:
+            return self.shell(line, on, codes)
+        output = ""
+
+        def is_shown() -> bool:
+            nonlocal output
             try:
                 output = self.shell(line, on, codes)
-                self.assertTrue(re.search(shows, output), f"{line} lacks {shows}:\n{output}")
-            except AssertionError:
-                if not shows or time.monotonic() > deadline:
-                    raise
-                time.sleep(1)
-            else:
-                return output
+            except AssertionError as failure:
+                output = str(failure)
+                return False
+            return bool(re.search(shows, output))
+        eventually(is_shown, lambda: f"{line} lacks {shows}:\n{output}", self.site, DEADLINE_S,
+                   PAUSE_S)
+        return output
 
     def ends(self, *rules: str) -> None:
         self.await_report(lambda report: not {one["Name"] for one in report} & {*rules, *PARTIAL},

@@ -36,7 +36,8 @@ class Proof(BackupTest):
                                  and test, "no test passes")
                 self.assertEqual(test["Built"], not key)
                 self.assertNotEqual(test["Snapshot"], f"{first}/")
-                self.assertIn(f"the test of the backups failed: {part}", self.server.log())
+                line = f"the test of the backups failed: {part}"
+                self.soon(lambda line=line: line in self.server.log(), "the damage is not logged")
 
     def test_the_report_has_the_moments_that_can_be_restored(self):
         self.schedule(self.directory)

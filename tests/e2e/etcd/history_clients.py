@@ -9,6 +9,7 @@ import threading
 import time
 
 from etcd_client import ALL_KEYS, Etcd, EtcdError, prefix, put_op
+from waiting import eventually
 
 REGISTERS = prefix("register/")
 MANY = prefix("many/")
@@ -158,11 +159,8 @@ class Clients:
 
     def insist(self, method, **request):
         """Repeats a call until a server answers it."""
-        deadline = time.monotonic() + 120
-        while (response := self.call(self.present(), method, 20, **request)) is None:
-            assert time.monotonic() < deadline, f"no server answers {method}"
-            time.sleep(0.05)
-        return response
+        return eventually(lambda: self.call(self.present(), method, 20, **request),
+                          f"no server answers {method}", self.cluster, deadline_s=120)
 
     def _write(self, member):
         known = {}

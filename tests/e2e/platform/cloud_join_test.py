@@ -191,7 +191,8 @@ users: [{{name: u, user: {json.dumps(user)}}}]
         os.environ.update(KUBERNETES_SERVICE_HOST="127.0.0.1",
                           KUBERNETES_SERVICE_PORT=str(self.port))
         agent = self.join_pods().wait_until_listed()
-        self.assertIn(f"lan_addresses=[{self.first.join_address}]", agent.log())
+        eventually(lambda: f"lan_addresses=[{self.first.join_address}]" in agent.log(),
+                   "the addresses are not logged", agent)
 
     def test_a_kubeconfig_may_have_a_token_a_certificate_or_a_plugin(self):
         def data(name):

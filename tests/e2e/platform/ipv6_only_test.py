@@ -8,13 +8,13 @@ import re
 import subprocess
 import tempfile
 import unittest
-import urllib.request
 
 from dns_tools import dig
 from hosts import BRIDGE, enter_own_network, ip
+from http_client import request
 from node_process import NodeProcess
 from server_process import binary
-from waiting import eventually
+from waiting import eventually, eventually_equal
 from zookeeper_client import ZooKeeper
 
 SERVERS = (1, 2, 3)
@@ -54,9 +54,6 @@ class Ipv6Only(unittest.TestCase):
     def logs(self):
         return "\n".join(path.read_text() for path in sorted(self.scratch.glob("*.log")))
 
-    def until(self, condition, complaint):
-        return eventually(condition, complaint, self)
-
     def attempt(self, number, *words):
         """Runs a command on a host, against the default address."""
         return subprocess.run(["ip", "netns", "exec", f"h{number}", binary(), *words], text=True,
@@ -69,14 +66,15 @@ class Ipv6Only(unittest.TestCase):
         return done.stdout
 
     def http(self, path, body=None, port=8500):
-        request = urllib.request.Request(f"http://[{address(1)}]:{port}{path}", body)
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as answer:
-            return json.load(answer)
+        answer = request(f"[{address(1)}]:{port}", "POST" if body else "GET", path, body)
+        if answer.status != 200:
+            raise OSError(f"{path}: {answer.status} {answer.text()}")
+        return answer.json()
 
     def wait_for_members(self, number):
         expected = [f"[{address(n)}]:8301" for n in range(1, number + 1)]
-        self.until(lambda: re.findall(r"(\S+) +alive", self.attempt(number, "members").stdout)
-                   == expected, "not all nodes are alive")
+        eventually(lambda: re.findall(r"(\S+) +alive", self.attempt(number, "members").stdout)
+                   == expected, "not all nodes are alive", self)
 
     def check_service(self):
         checks = [{"http": f"http://[{address(1)}]:8500/v1/agent/live", "interval": "1s"},
@@ -84,13 +82,13 @@ class Ipv6Only(unittest.TestCase):
         service = self.scratch / "web.json"
         service.write_text(json.dumps({"service": {"name": "web", "port": 80, "checks": checks}}))
         self.command(AGENT, "services", "register", service)
-        self.until(lambda: self.http("/v1/health/service/web?passing"), "the checks do not pass")
+        eventually(lambda: self.http("/v1/health/service/web?passing"), "no check passes", self)
 
     def check_dns(self):
         def ask(name, kind):
             return dig(8600, name, kind, server=address(2))
-        self.until(lambda: ask("web.service.consul", "AAAA").addresses() == [address(AGENT)],
-                   "no AAAA record")
+        eventually(lambda: ask("web.service.consul", "AAAA").addresses() == [address(AGENT)],
+                   "no AAAA record", self)
         records = ask("web.service.consul", "SRV")
         self.assertEqual(records.data(), ["SRV 1 1 80 h4.node.dc1.consul."])
         self.assertIn(f"AAAA {address(AGENT)}", records.data("additional"))
@@ -98,16 +96,18 @@ class Ipv6Only(unittest.TestCase):
         self.assertEqual(ask(reverse, "PTR").data(), ["PTR h4.node.dc1.consul."])
 
     def check_member_lists(self):
-        members = self.http("/v3/cluster/member/list", b"{}", 2379)["members"]
-        self.assertEqual(sorted(url for one in members for url in one["clientURLs"]),
-                         [f"http://[{address(n)}]:2379" for n in SERVERS])
-        self.assertEqual(sorted(url for one in members for url in one["peerURLs"]),
-                         [f"conclave://[{address(n)}]:8300" for n in SERVERS])
+        """Each server publishes the addresses of its ports some time after it begins to serve."""
+        def urls(kind):
+            members = self.http("/v3/cluster/member/list", b"{}", 2379)["members"]
+            return sorted(url for one in members for url in one.get(kind, ()))
+        eventually_equal(lambda: urls("clientURLs"),
+                         [f"http://[{address(n)}]:2379" for n in SERVERS], self)
+        self.assertEqual(urls("peerURLs"), [f"conclave://[{address(n)}]:8300" for n in SERVERS])
         with ZooKeeper(f"{address(1)}:2181") as client:
             client.create("/a")
-        status = json.dumps(self.http("/v1/zookeeper/status"))
-        for number in SERVERS:
-            self.assertIn(f"[{address(number)}]:2181", status)
+        eventually_equal(
+            lambda: sorted(one["Address"] for one in self.http("/v1/zookeeper/status")["Servers"]),
+            [f"[{address(n)}]:2181" for n in SERVERS], self)
 
     def test_a_cluster_forms_serves_and_is_secured(self):
         for number in SERVERS:

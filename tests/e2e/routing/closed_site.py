@@ -23,10 +23,7 @@ class ClosedSite(unittest.TestCase):
         self.server.start(wait=False)
         self.site.wait_until_complete()
         self.agent = self.site.add_agent("agent", of_agent).start(wait=False)
-        self.eventually(lambda: self.read("/v1/health/node/agent"), "the agent is not registered")
-
-    def eventually(self, condition, complaint):
-        return eventually(condition, complaint, self.site)
+        eventually(lambda: self.read("/v1/health/node/agent"), "the agent is not listed", self.site)
 
     def read(self, target):
         return self.site.must("GET", target).json()
@@ -37,5 +34,5 @@ class ClosedSite(unittest.TestCase):
             def found(port=node.ports["dns"]):
                 records = dig(port, name + ".consul", kind, "+tcp").answer
                 return sorted(words[6 if kind == "SRV" else 4] for words in records)
-            self.eventually(lambda found=found: found() == wanted,
-                            f"{node.node}: {name} {kind} is not {wanted}")
+            eventually(lambda found=found: found() == wanted,
+                       f"{node.node}: {name} {kind} is not {wanted}", self.site)

@@ -12,6 +12,7 @@ import urllib.parse
 from closed_site import ClosedSite
 from datacenters import Datacenters
 from server_process import ServerProcess
+from waiting import eventually
 
 PORTS = [{"Name": "metrics", "Port": 9090, "Default": False},
          {"Name": "http", "Port": 8080, "Default": True}]
@@ -121,7 +122,8 @@ class NamedPorts(ClosedSite):
             answer = self.site.must("POST" if target == "query" else "PUT", f"/v1/{target}", body)
             warning = answer.headers.get("X-Conclave-Warning", "")
             self.assertEqual(warning.partition(" has no effect: ")[0], field, body)
-        self.eventually(lambda: 'Service "m": Connect has no effect' in self.agent.log(), "no log")
+        eventually(lambda: 'Service "m": Connect has no effect' in self.agent.log(), "no log",
+                   self.site)
 
     def test_they_survive_a_mirror_an_import_and_a_consul_snapshot(self):
         with Datacenters(dc1=1, dc2=1) as world, ServerProcess() as fresh:

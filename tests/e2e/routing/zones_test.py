@@ -6,6 +6,7 @@ Oracle: docs/use/discover.md, docs/reference/dns.md and docs/reference/api/pick.
 import unittest
 
 from closed_site import HEADERS, ClosedSite
+from waiting import eventually_equal
 
 IN_A, IN_B = ["10.0.1.1", "10.0.1.2", "10.0.1.3"], ["10.0.2.1"]
 
@@ -58,7 +59,7 @@ class Zones(ClosedSite):
         agent.extra["locality"] = {"zone": "b"}
         agent.command()
         site.must("PUT", "/v1/agent/reload")
-        self.eventually(lambda: self.localities()[IN_A[0]]["Zone"] == "b", "it has not moved")
+        eventually_equal(lambda: self.localities()[IN_A[0]]["Zone"], "b", self.site)
         site.must("PUT", f"/v1/agent/check/pass/service:{IN_A[0]}")
         self.expect_dns("web.service", "A", IN_A[:1] + IN_B, [agent])
         self.assertEqual(self.picked(agent, "zone=_agent"), IN_A[:1] + IN_B)
@@ -69,7 +70,7 @@ class Zones(ClosedSite):
 
         def expect(wanted: list[str]) -> None:
             self.expect_dns("pay.service.b.zone", "A", wanted)
-            self.eventually(lambda: self.picked(self.agent, "zone=b", "pay") == wanted, "pick")
+            eventually_equal(lambda: self.picked(self.agent, "zone=b", "pay"), wanted, self.site)
 
         for n, address in enumerate(IN_A + IN_B):
             put("service/register", {

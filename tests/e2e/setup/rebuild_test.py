@@ -75,8 +75,8 @@ class Rebuild(unittest.TestCase):
                                      env=os.environ | {"TMPDIR": scratch},
                                      stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             self.addCleanup(drill.kill)
-            while drill.poll() is None and not glob.glob(f"{scratch}/conclave-drill-*"):
-                time.sleep(0.001)
+            eventually(lambda: drill.poll() is not None or glob.glob(f"{scratch}/conclave-drill-*"),
+                       "the drill does not begin", pause_s=0.001)
             drill.terminate()
             drill.wait(60)
             self.assertEqual(os.listdir(scratch), [])

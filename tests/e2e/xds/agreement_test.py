@@ -8,7 +8,6 @@ import itertools
 import os
 import random
 import re
-import time
 import unittest
 from collections.abc import Callable
 
@@ -16,7 +15,7 @@ import xds_wire
 from cluster import Cluster, Member
 from dns_tools import srv_weights
 from server_process import free_port
-from waiting import DEADLINE_S
+from waiting import NotInTime, eventually_equal
 from xds_client import AdsClient
 from xds_wire import ENDPOINTS
 
@@ -169,10 +168,11 @@ class Agreement(unittest.TestCase):
                        f"agent/service/deregister/{key}")
 
     def expect(self, what: str, read: Callable[[], object], wanted: object) -> None:
-        deadline = time.monotonic() + DEADLINE_S
-        while (found := read()) != wanted and time.monotonic() < deadline:
-            time.sleep(0.02)
-        self.assertEqual(found, wanted, self.describe(what))
+        try:
+            eventually_equal(read, wanted)
+        except NotInTime as failure:
+            failure.add_note(self.describe(what))
+            raise
 
     def describe(self, what: object) -> str:
         return "\n".join([f"{self.name} at {self.node.node}: {what}", *map(str, self.service)])

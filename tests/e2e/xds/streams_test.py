@@ -16,7 +16,7 @@ import grpc
 import xds_wire
 from cluster import Cluster
 from server_process import free_port
-from waiting import eventually
+from waiting import eventually, eventually_equal
 from xds_client import AdsClient, open_channel
 from xds_wire import CLUSTER, ENDPOINTS, LISTENER, field, first
 
@@ -78,15 +78,9 @@ class Streams(unittest.TestCase):
     def client(self, at, **options):
         return self.enterContext(AdsClient(f"127.0.0.1:{at.ports['grpc']}", **options))
 
-    def expect(self, read, wanted):
-        deadline = time.monotonic() + 60
-        while read() != wanted and time.monotonic() < deadline:
-            time.sleep(0.02)
-        self.assertEqual(read(), wanted)
-
     def expect_ports(self, client, name, ports):
-        self.expect(lambda: (found := client.endpoints(name)) and [one.port for one in found],
-                    ports)
+        eventually_equal(lambda: (found := client.endpoints(name)) and [one.port for one in found],
+                         ports)
 
     def metric(self, node, series):
         return float(re.search(rf"(?m)^{re.escape(series)} (\S+)$", node.get("/metrics").text())[1])
@@ -119,16 +113,16 @@ class Streams(unittest.TestCase):
             return {caller.stdout.readline().strip() for _ in range(20)}
 
         a, b, near = self.backend("a"), self.backend("b"), self.backend("near")
-        self.expect(reached, {"UNAVAILABLE"})
+        eventually_equal(reached, {"UNAVAILABLE"})
         self.register("rpc", a)
         self.register("rpc", b, "warning")
         self.register("rpc", 1, Address="name.invalid")
-        self.expect(reached, {"a", "b"})
+        eventually_equal(reached, {"a", "b"})
         self.register("rpc", near, Locality={"Zone": "near"})
-        self.expect(reached, {"near"})
+        eventually_equal(reached, {"near"})
         self.register("rpc", near, "critical", Locality={"Zone": "near"})
         self.register("rpc", a, "critical")
-        self.expect(reached, {"b"})
+        eventually_equal(reached, {"b"})
 
     def test_only_changed_endpoints_are_pushed(self):
         names = ["web", "v2.web", "dotted.web", "unknown", "a//b", ""]
@@ -162,7 +156,7 @@ class Streams(unittest.TestCase):
             client = self.client(node, node=xds_wire.node(zone="a"))
             for kind in (ENDPOINTS, LISTENER):
                 client.subscribe(kind, [*wanted, "db.service.nowhere.consul"])
-            self.expect(lambda one=client: len(one.latest(LISTENER) or []), len(wanted) + 1)
+            eventually_equal(lambda one=client: len(one.latest(LISTENER) or []), len(wanted) + 1)
             self.assertEqual({name: sorted((one.port, one.priority)
                                            for one in client.endpoints(name))
                               for name in wanted}, wanted)
@@ -181,7 +175,7 @@ class Streams(unittest.TestCase):
         self.register("pay:rpc", 66)
         self.register("api", 66, Tags=["bill"])
         for node in self.nodes:
-            self.expect(lambda at=node: self.metric(at, "conclave_xds_streams_ambiguous"), 3)
+            eventually_equal(lambda at=node: self.metric(at, "conclave_xds_streams_ambiguous"), 3)
             late = self.client(node).subscribe(ENDPOINTS, names)
             for name, port in zip(names, (66, 66, 1), strict=True):
                 self.expect_ports(late, name, [port])
@@ -228,12 +222,12 @@ class Streams(unittest.TestCase):
             client.subscribe(CLUSTER, []).subscribe(ENDPOINTS, ["shop", "secret"])
             self.expect_ports(client, "shop", [1])
             self.expect_ports(client, "secret", [])
-            self.expect(lambda one=client: list(one.latest(CLUSTER) or []), ["shop"])
+            eventually_equal(lambda one=client: list(one.latest(CLUSTER) or []), ["shop"])
         self.assertEqual(self.server.delete(f"/v1/acl/token/{token['AccessorID']}").status, 200)
         for client in clients:
-            self.expect(lambda one=client: one.status, CODE.UNAUTHENTICATED)
+            eventually_equal(lambda one=client: one.status, CODE.UNAUTHENTICATED)
         late = self.client(self.agent, token=secret).subscribe(LISTENER, ["shop"])
-        self.expect(lambda: late.status, CODE.UNAUTHENTICATED)
+        eventually_equal(lambda: late.status, CODE.UNAUTHENTICATED)
         self.assertEqual(late.responses, [])
         self.assertNotIn(secret, self.cluster.logs())
 
@@ -254,7 +248,7 @@ class Streams(unittest.TestCase):
         last = 90
         for port in range(2, last + 1):
             change([(1, port)])
-            self.expect(lambda: (fast.endpoints("big") or [(0, 0)])[0][1], port)
+            eventually_equal(lambda: (fast.endpoints("big") or [(0, 0)])[0][1], port)
         seen = []
         while last not in seen:
             seen += [xds_wire.endpoints_in(xds_wire.response(data).resources["big"])[0].port
@@ -271,26 +265,26 @@ class Streams(unittest.TestCase):
         self.assertEqual(len(client.responses), 1)
         client.rejection = ""
         self.register("picked", 1)
-        self.expect(lambda: self.metric(self.agent, "conclave_xds_streams_rejecting"), 0)
+        eventually_equal(lambda: self.metric(self.agent, "conclave_xds_streams_rejecting"), 0)
 
     def test_a_stream_beyond_a_limit_ends_and_releases_its_queries(self):
         for names, code in (([str(number) for number in range(20_000)], CODE.RESOURCE_EXHAUSTED),
                             ([f"a.b.c.{number}" for number in range(800)], CODE.RESOURCE_EXHAUSTED),
                             (["n" * 256], CODE.INVALID_ARGUMENT)):
             client = self.client(self.agent).subscribe(ENDPOINTS, names)
-            self.expect(lambda one=client: one.status, code)
+            eventually_equal(lambda one=client: one.status, code)
         for gauge in ("conclave_xds_watches", "conclave_xds_streams"):
-            self.expect(lambda name=gauge: self.metric(self.agent, name), 0)
+            eventually_equal(lambda name=gauge: self.metric(self.agent, name), 0)
         eventually(lambda: "xds_limit_reached" in self.problems(self.agent), "no problem")
 
     def test_streams_with_many_names_leave_room_for_those_with_few(self):
         self.register("modest", 81)
         with AdsClient(f"127.0.0.1:{self.agent.ports['grpc']}") as first:
             first.subscribe(ENDPOINTS, [f"a{number}" for number in range(2000)])
-            self.expect(lambda: self.metric(self.agent, "conclave_xds_watches"), 2000)
+            eventually_equal(lambda: self.metric(self.agent, "conclave_xds_watches"), 2000)
             second = self.client(self.agent)
             second.subscribe(ENDPOINTS, [f"b{number}" for number in range(1001)])
-            self.expect(lambda: second.status, CODE.RESOURCE_EXHAUSTED)
+            eventually_equal(lambda: second.status, CODE.RESOURCE_EXHAUSTED)
             self.expect_ports(self.client(self.agent).subscribe(ENDPOINTS, ["modest"]), "modest",
                               [81])
 
@@ -302,19 +296,19 @@ class Streams(unittest.TestCase):
     def check_share_of_reserve(self):
         def watches():
             return self.metric(self.agent, "conclave_xds_watches")
-        self.expect(watches, 0)
+        eventually_equal(watches, 0)
         with contextlib.ExitStack() as stack:
             def subscribe(names, **options):
                 client = AdsClient(f"127.0.0.1:{self.agent.ports['grpc']}", **options)
                 return stack.enter_context(client).subscribe(ENDPOINTS, names)
             for prefix, count in (("a", 2000), ("b", 1000)):
                 subscribe([f"{prefix}{number}" for number in range(count)])
-            self.expect(watches, 3000)
+            eventually_equal(watches, 3000)
             for stream in range(25):
                 subscribe([f"c{stream}-{number}" for number in range(15)])
-            self.expect(watches, 3375)
+            eventually_equal(watches, 3375)
             greedy = subscribe(["one-more"])
-            self.expect(lambda: greedy.status, CODE.RESOURCE_EXHAUSTED)
+            eventually_equal(lambda: greedy.status, CODE.RESOURCE_EXHAUSTED)
             self.expect_ports(subscribe(["frugal"], token=MANAGER), "frugal", [82])
 
     def test_nothing_is_sent_without_a_server_and_a_stopping_server_ends_its_streams(self):
@@ -324,15 +318,15 @@ class Streams(unittest.TestCase):
         for client in (direct, relayed):
             self.expect_ports(client, "lasting", [1])
         self.server.stop()
-        self.expect(lambda: (direct.status, direct.details),
-                    (CODE.UNAVAILABLE, "this node is stopping"))
+        eventually_equal(lambda: (direct.status, direct.details),
+                         (CODE.UNAVAILABLE, "this node is stopping"))
         late = self.client(self.agent).subscribe(ENDPOINTS, ["lasting", "v1.lasting"])
         self.server.start()
         # The agent ends its streams if the restart takes long.
-        self.expect(lambda: late.resume().endpoints("v1.lasting"), [])
+        eventually_equal(lambda: late.resume().endpoints("v1.lasting"), [])
         self.register("lasting", 2)
         for client in (relayed, late):
-            self.expect(lambda one=client: len(one.resume().endpoints("lasting") or []), 2)
+            eventually_equal(lambda one=client: len(one.resume().endpoints("lasting") or []), 2)
         self.assertEqual(len({one.version for one in relayed.responses}), 2)
 
     def test_consul_k8s_can_connect_log_in_and_log_out(self):

@@ -12,12 +12,14 @@ What differs between two correct servers is replaced:
   times     are near this machine's clock, the same for the same zxid, and never fall as zxids rise
 """
 
+import contextlib
 import os
 import socket
 import struct
 import time
 
 import zookeeper_wire as wire
+from waiting import NotInTime, eventually
 
 SCENARIOS = {}
 
@@ -262,15 +264,23 @@ class Run:
         session = session or (resume.session if resume else 0)
         password = password if password is not None else resume.password if resume else bytes(16)
         encoded = [client.encode(request) for request in first]
-        for _ in range(20 if resume and len(self.endpoints) > 1 else 1):
+        got = {}
+
+        def is_answered():
+            nonlocal got
             try:
                 got = client.connect(timeout, session, password,
                                      zxid or (resume.zxid if resume else 0),
                                      flag, version, b"".join(data for _, data in encoded))
-                break
-            except Lost as lost:  # A server that is behind the client says nothing; try the next.
+            except Lost as lost:
                 got = {"err": str(lost)}
-                time.sleep(0.05)
+            return "err" not in got
+
+        # A server that is behind the client says nothing. It catches up with any zxid but one that
+        # the scenario has made up.
+        if not is_answered() and resume and not zxid and len(self.endpoints) > 1:
+            with contextlib.suppress(NotInTime):
+                eventually(is_answered)
         if not quiet:
             self.note(text, got)
         client.collect(first, [xid for xid, _ in encoded])
@@ -289,15 +299,18 @@ class Run:
 
     def wait(self, seconds, until=lambda: False):
         """Keeps sessions alive meanwhile. True if `until` came true."""
-        end = time.monotonic() + seconds
-        while not until():
-            if time.monotonic() > end:
-                return False
+        def is_over():
+            if until():
+                return True
             for client in self.clients:
                 if not (client.lost or client.silent) and time.monotonic() - client.last_sent > 0.8:
                     client.quietly(wire.ping())
-            time.sleep(0.1)
-        return True
+            return False
+
+        try:
+            return eventually(is_over, deadline_s=seconds)
+        except NotInTime:
+            return False
 
     def gone(self, client, path, seconds):
         """A step: the node goes by itself within that time."""
