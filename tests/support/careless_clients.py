@@ -10,8 +10,6 @@ ADDRESS is a server's port for the client's protocol; `--list` prints the names 
 import argparse
 import collections
 import contextlib
-import http.client
-import json
 import os
 import resource
 import struct
@@ -22,6 +20,7 @@ import time
 import etcd_wire
 import zookeeper_wire as wire
 from etcd_client import Etcd, base64_of, prefix, put_op
+from http_client import Connection, as_os_error
 from zookeeper_client import ZooKeeper, dial, frame, handshake
 
 SOURCE = "127.0.0.99"  # gRPC's library cannot choose its source address.
@@ -205,7 +204,7 @@ def unread_events(address, scaled, seconds):
 
 
 def consul(address):
-    return http.client.HTTPConnection(address, timeout=120, source_address=(SOURCE, 0))
+    return Connection(address, source=SOURCE, timeout=120)
 
 
 @careless("consul")
@@ -213,20 +212,18 @@ def recursive_reads(address, scaled, seconds):
     """100 connections read a prefix of 50,000 keys, again and again."""
     link = consul(address)
     for first in range(0, scaled(50_000), 64):
-        link.request("PUT", "/v1/txn", json.dumps([
+        answer = link.request("PUT", "/v1/txn", [
             {"KV": {"Verb": "set", "Key": f"careless/{number}", "Value": base64_of("x" * 100)}}
-            for number in range(first, first + 64)]))
-        with link.getresponse() as response:
-            assert response.status == 200, response.read()
-            response.read()
+            for number in range(first, first + 64)])
+        assert answer.status == 200, answer.body
     yield
     end, statuses = time.monotonic() + seconds, []
 
     def keep_reading(own):
-        with contextlib.suppress(OSError, http.client.HTTPException):
+        with contextlib.suppress(OSError), as_os_error():
             while time.monotonic() < end:
-                own.request("GET", "/v1/kv/careless/?recurse")
-                response = own.getresponse()
+                own.send("GET", "/v1/kv/careless/?recurse")
+                response = own.stream()
                 while response.read(1 << 20):
                     pass
                 statuses.append(response.status)
@@ -243,12 +240,9 @@ def write_flood(address, scaled, seconds):
     end, statuses, value = time.monotonic() + seconds, [], bytes(min(scaled(100_000), 500_000))
 
     def keep_writing(own, key):
-        with contextlib.suppress(OSError, http.client.HTTPException):
+        with contextlib.suppress(OSError):
             while time.monotonic() < end:
-                own.request("PUT", f"/v1/kv/careless-flood/{key}", value)
-                with own.getresponse() as response:
-                    response.read()
-                statuses.append(response.status)
+                statuses.append(own.request("PUT", f"/v1/kv/careless-flood/{key}", value).status)
     for key in range(100):
         threading.Thread(target=keep_writing, args=(consul(address), key), daemon=True).start()
     time.sleep(seconds)

@@ -4,7 +4,6 @@ Messages are dicts (etcd_wire.py): bytes are Latin-1 strings, and zeros are left
 """
 
 import base64
-import http.client
 import json
 import queue
 import threading
@@ -12,6 +11,7 @@ import threading
 import etcd_wire
 import grpc
 from cluster import Cluster
+from http_client import Connection
 from server_process import ServerProcess, free_port
 
 ALL_KEYS = {"key": "\0", "range_end": "\0"}
@@ -167,14 +167,10 @@ class Etcd:
 
 def gateway(address, path, body=None, headers=None):
     """A request over HTTP/1.1: POST with a body, else GET. Returns the status and the text."""
-    connection = http.client.HTTPConnection(address, timeout=DEADLINE_S)
-    try:
-        text = None if body is None else json.dumps(body)
-        connection.request("GET" if body is None else "POST", path, text, headers or {})
-        response = connection.getresponse()
-        return response.status, response.read().decode()
-    finally:
-        connection.close()
+    method, text = ("GET", None) if body is None else ("POST", json.dumps(body))
+    with Connection(address) as connection:
+        answer = connection.request(method, path, text, headers)
+    return answer.status, answer.text()
 
 
 class EtcdServer(ServerProcess):

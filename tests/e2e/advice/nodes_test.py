@@ -1,7 +1,6 @@
 """The advice about one node: its host, configuration, space and clients."""
 
 import contextlib
-import http.client
 import os
 import shutil
 import signal
@@ -11,6 +10,7 @@ import threading
 import unittest
 
 from following import AdviceCase, configure, follows, full_run, restart
+from http_client import Connection
 from server_process import free_port
 from waiting import eventually
 
@@ -150,11 +150,9 @@ class Nodes(AdviceCase):
         is_over = threading.Event()
 
         def read() -> None:
-            link = http.client.HTTPConnection(server.address, source_address=(CLIENT, 0))
-            with contextlib.closing(link):
+            with Connection(server.address, source=CLIENT, timeout=None) as link:
                 while not is_over.is_set():
                     link.request("PUT", "/v1/txn", '[{"KV": {"Verb": "get-tree", "Key": "many"}}]')
-                    link.getresponse().read()
         for _ in range(32):
             reader = threading.Thread(target=read)
             reader.start()

@@ -2,7 +2,6 @@
 """An instance belongs to its owner: other tokens, replicas and cleanups leave it alone, and its own
 token makes servers probe nothing else. CONCLAVE_SEED chooses other writes."""
 
-import http.client
 import http.server
 import json
 import os
@@ -17,7 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from cluster import Cluster
-from http_client import Answer
+from http_client import Answer, Body, request
 from server_process import ServerProcess
 from services_test import MANAGER, ON, Case, health, problems, register
 from waiting import eventually
@@ -233,11 +232,9 @@ class OneOwner(Case):
         self.server = ServerWithNames(config=ON).start()
         self.addCleanup(self.server.close)
 
-    def put_from(self, source: str, path: str, body: object = None, status: int = 200) -> None:
-        link = http.client.HTTPConnection(self.server.address, source_address=(source, 0))
-        self.addCleanup(link.close)
-        link.request("PUT", "/v1/agent/" + path, json.dumps(body) if body else None)
-        self.assertEqual(link.getresponse().status, status, path)
+    def put_from(self, source: str, path: str, body: Body = None, status: int = 200) -> None:
+        answer = request(self.server.address, "PUT", f"/v1/agent/{path}", body, source=source)
+        self.assertEqual(answer.status, status, path)
 
     def serves(self, *addresses: str) -> None:
         def found() -> list[str]:

@@ -6,7 +6,6 @@ import contextlib
 import itertools
 import threading
 import time
-from http.client import HTTPException
 
 import zookeeper_wire as wire
 from etcd_client import Etcd, EtcdError, prefix
@@ -53,7 +52,7 @@ class Client:
                     servers = self.site.cluster.members
                     self.connection = self.connect(servers[next(self.turns) % len(servers)])
                 return [call(*arguments)]
-            except (OSError, HTTPException, EtcdError, ZooKeeperError, Refused) as error:
+            except (OSError, EtcdError, ZooKeeperError, Refused) as error:
                 self.error = error
                 self.close()
                 return None

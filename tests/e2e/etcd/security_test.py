@@ -1,6 +1,5 @@
 """Who may do what on the etcd port. Oracle: "Security" in docs/reference/etcd.md."""
 
-import http.client
 import json
 import pathlib
 import ssl
@@ -14,6 +13,7 @@ import grpc
 from closed_server import CLOSED, MANAGER, UNKNOWN_SECRET, ClosedServer
 from etcd_client import (Etcd, EtcdCluster, EtcdError, EtcdServer, base64_of, code_of, gateway,
                          prefix, put_op)
+from http_client import request
 from server_process import binary, free_port
 from waiting import eventually
 
@@ -337,10 +337,7 @@ class Certificates(Case):
                                 self.ca.folder / "dc1-client-consul-0-key.pem")
 
         def status():
-            connection = http.client.HTTPSConnection(self.server.etcd_address, context=context)
-            self.addCleanup(connection.close)
-            connection.request("GET", "/metrics")
-            return connection.getresponse().status
+            return request(self.server.etcd_address, "GET", "/metrics", tls=context).status
 
         self.assertEqual(status(), 200)
         enable_authentication(self.certified(), CERTIFIED_USER)

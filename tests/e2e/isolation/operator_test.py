@@ -1,7 +1,5 @@
 """An operator finds a client, and limits or disconnects it, on real servers."""
 
-import contextlib
-import http.client
 import json
 import pathlib
 import re
@@ -11,6 +9,7 @@ import unittest
 
 from closed_server import MANAGER, ClosedServer
 from cluster import Cluster
+from http_client import Connection
 from server_process import ServerProcess
 from waiting import eventually
 
@@ -28,16 +27,9 @@ def listed(server, name, **options):
     return next((one for one in clients if one["Name"] == name), {})
 
 
-def ask(connection, method, target, body=None):
-    connection.request(method, target, body)
-    return connection.getresponse().read()
-
-
 class Operator(unittest.TestCase):
     def connect(self, server, source):
-        host, port = server.address.split(":")
-        return self.enterContext(contextlib.closing(
-            http.client.HTTPConnection(host, int(port), 60, (source, 0))))
+        return self.enterContext(Connection(server.address, source=source))
 
     def operate(self, node, *words):
         done = node.run("operator", "clients", *words)
@@ -55,7 +47,7 @@ class Operator(unittest.TestCase):
         agent = cluster.add_agent("agent-1").start().wait_until_listed()
         connections = [self.connect(server, BUSY) for server in (second, third)]
         for connection in connections * 3:
-            self.assertEqual(ask(connection, "PUT", "/v1/kv/a", b"x" * 50_000), b"true")
+            self.assertEqual(connection.request("PUT", "/v1/kv/a", b"x" * 50_000).body, b"true")
 
         with self.subTest("the list sums the servers"):
             eventually(lambda: listed(first, BUSY).get("Connections") == 2, "not listed", cluster)
@@ -66,13 +58,13 @@ class Operator(unittest.TestCase):
             self.assertGreater(busy["Total"]["CPUSeconds"], 0)
 
             def leads():
-                ask(connections[0], "PUT", "/v1/kv/a", b"x" * 50_000)
+                connections[0].request("PUT", "/v1/kv/a", b"x" * 50_000)
                 table = self.operate(agent, "list", "-sort=received", "-limit=1")
                 return re.fullmatch(rf"client .*\n{BUSY} .*\nThere are more clients.*\n", table)
             eventually(leads, "the client does not come first", cluster)
 
             def is_on_top():
-                ask(connections[0], "GET", "/v1/kv/a")
+                connections[0].request("GET", "/v1/kv/a")
                 screen = first.run("top", "-interval=100ms").stdout
                 return re.search(rf"Busiest clients.*\n(  .*\n)+  {BUSY} ", screen)
             eventually(is_on_top, "top does not name the client", cluster)
@@ -81,7 +73,7 @@ class Operator(unittest.TestCase):
             self.assertEqual(self.operate(first, "disconnect", BUSY),
                              f"Closed 2 connections of {BUSY}.\n")
             for connection in connections:
-                self.assertEqual(connection.sock.recv(1), b"")
+                self.assertEqual(connection.connect().recv(1), b"")
 
         with self.subTest("a limit is a problem, and a restarted server learns it"):
             self.assertIn("5% of a core", self.operate(first, "limit", "-cpu=5%", BUSY))
@@ -132,9 +124,9 @@ class Operator(unittest.TestCase):
         self.assertEqual(statuses, {200})
 
         idle = self.connect(server, "127.0.0.1")
-        ask(idle, "GET", "/v1/status/leader")
+        idle.request("GET", "/v1/status/leader")
         self.assertIn("Closed ", self.operate(server, "disconnect", "127.0.0.1"))
-        self.assertEqual(idle.sock.recv(1), b"")
+        self.assertEqual(idle.connect().recv(1), b"")
 
         self.operate(server, "limit", "-cpu=1", "-for=1s", "127.0.0.1")
         eventually(lambda: server.log().count("is no longer limited") == 2, "the limit lasts")

@@ -1,13 +1,12 @@
 """Clients on any front thread see one server. Oracle: "Threads" in docs/operate/sizing.md."""
 
-import http.client
-import json
 import pathlib
 import re
 import threading
 import unittest
 
 import zookeeper_wire as wire
+from http_client import Connection
 from waiting import eventually
 from zookeeper_client import Reply, ZooKeeper, ZooKeeperServer, four_letters
 
@@ -19,12 +18,6 @@ CONFIG = {"performance": {"front_threads": THREADS},
 SOURCES = [f"127.0.0.{number}" for number in range(1, 9)]
 
 
-def ask(connection, method, target, body=None, token=MANAGER):
-    connection.request(method, target, json.dumps(body), {"X-Consul-Token": token})
-    answer = connection.getresponse()
-    return answer.status, answer.read()
-
-
 class Threads(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -34,8 +27,7 @@ class Threads(unittest.TestCase):
 
     def connect(self):
         """One connection for each thread."""
-        connections = [http.client.HTTPConnection(self.server.address, timeout=60)
-                       for _ in range(THREADS)]
+        connections = [Connection(self.server.address, token=MANAGER) for _ in range(THREADS)]
         for connection in connections:
             self.addCleanup(connection.close)
             connection.connect()
@@ -51,7 +43,7 @@ class Threads(unittest.TestCase):
         connections = self.connect() + self.connect()
         before = self.cpu_of_threads()
         for connection in connections * 150:
-            self.assertEqual(ask(connection, "GET", "/v1/kv/spread")[0], 200)
+            self.assertEqual(connection.request("GET", "/v1/kv/spread").status, 200)
         used = {name: time - before.get(name, 0) for name, time in self.cpu_of_threads().items()}
         fronts = [time for name, time in used.items() if "front" in name]
         self.assertEqual(len(fronts), THREADS)
@@ -62,23 +54,24 @@ class Threads(unittest.TestCase):
     def test_an_acknowledged_write_is_visible_on_every_thread_and_in_its_caches(self):
         first, *others = self.connect()
         for number in range(1, 31):
-            ask(first, "PUT", "/v1/catalog/register",
-                {"Node": "n", "Address": "10.0.0.1", "Service": {"Service": "s", "Port": number}})
-            token = json.loads(ask(first, "PUT", "/v1/acl/token", {})[1])
+            first.request("PUT", "/v1/catalog/register", {
+                "Node": "n", "Address": "10.0.0.1", "Service": {"Service": "s", "Port": number}})
+            token = first.request("PUT", "/v1/acl/token", {}).json()
+            headers = {"X-Consul-Token": token["SecretID"]}
             for other in others * 2:
-                _, body = ask(other, "GET", "/v1/catalog/service/s?stale", token=token["SecretID"])
-                self.assertEqual(json.loads(body)[0]["ServicePort"], number)
-            ask(first, "DELETE", f"/v1/acl/token/{token['AccessorID']}")
+                answer = other.request("GET", "/v1/catalog/service/s?stale", headers=headers)
+                self.assertEqual(answer.json()[0]["ServicePort"], number)
+            first.request("DELETE", f"/v1/acl/token/{token['AccessorID']}")
             for other in others:
-                self.assertEqual(ask(other, "GET", "/v1/kv/a", token=token["SecretID"])[0], 403)
+                self.assertEqual(other.request("GET", "/v1/kv/a", headers=headers).status, 403)
 
     def test_picks_rotate_over_connections_on_different_threads(self):
         connections = self.connect()
         for port in range(1, 5):
-            ask(connections[0], "PUT", "/v1/catalog/register",
-                {"Node": f"p{port}", "Address": "10.0.0.1",
-                 "Service": {"Service": "picked", "Port": port}})
-        picked = [json.loads(ask(connection, "GET", "/v1/pick/picked?by=round-robin")[1])
+            connections[0].request("PUT", "/v1/catalog/register", {
+                "Node": f"p{port}", "Address": "10.0.0.1",
+                "Service": {"Service": "picked", "Port": port}})
+        picked = [connection.request("GET", "/v1/pick/picked?by=round-robin").json()
                   ["Service"]["Port"] for connection in connections * 4]
         self.assertEqual(picked, [1, 2, 3, 4] * THREADS)
 
@@ -89,11 +82,11 @@ class Threads(unittest.TestCase):
 
         workers = self.connect() + self.connect()
         for number, worker in enumerate(workers, 1):
-            worker.request("PUT", "/v1/queue/jobs/take?wait=2m")
+            worker.send("PUT", "/v1/queue/jobs/take?wait=2m")
             eventually(lambda count=number: parked() == count, "a worker does not wait")
         for number, worker in enumerate(workers):
             self.assertEqual(self.server.put("/v1/queue/jobs", str(number)).status, 200)
-            self.assertEqual(worker.getresponse().read(), str(number).encode())
+            self.assertEqual(worker.receive().body, str(number).encode())
 
     def zookeeper(self, source, observer=None):
         client = ZooKeeper(self.server.zookeeper_address, 40_000, source=source, observer=observer)

@@ -1,12 +1,12 @@
 """One client for each protocol, all with the same methods. Each keeps one connection, and returns
 the status of a request in its protocol's terms."""
 
-import http.client
 import socket
 
 import etcd_client
 import zookeeper_client
 import zookeeper_wire as wire
+from http_client import Connection
 
 TIMEOUT_S = 120
 
@@ -15,20 +15,17 @@ class Http:
     audit_type, audit_action = "HTTPEvent", "kv.set"
 
     def __init__(self, server):
-        self.connection = http.client.HTTPConnection(server.address, timeout=TIMEOUT_S)
-        self.headers = {}
+        self.connection = Connection(server.address, timeout=TIMEOUT_S)
 
     def use(self, token):
-        self.headers = {"X-Consul-Token": token}
+        self.connection.token = token
 
     def request(self, method, target, body=None):
         try:
-            self.connection.request(method, target, body, self.headers)
-            with self.connection.getresponse() as response:
-                response.read()
-                return f"{response.status} {response.getheader('X-Conclave-Reason', '')}".strip()
+            answer = self.connection.request(method, target, body)
         except OSError:
             return "closed"
+        return f"{answer.status} {answer.headers.get('X-Conclave-Reason', '')}".strip()
 
     def write(self, name):
         return self.request("PUT", f"/v1/kv/{name}", "a value")
@@ -43,7 +40,7 @@ class Http:
         return self.request("GET", "/v1/status/leader")
 
     def give_up(self):
-        self.connection.sock.shutdown(socket.SHUT_RDWR)
+        self.connection.connect().shutdown(socket.SHUT_RDWR)
 
     def close(self):
         self.connection.close()

@@ -6,13 +6,13 @@ tests/unit/agent_http/permission_test.cc; both fail when a route has no row.
 Oracle: Consul's documentation of the permission that each endpoint needs.
 """
 
-import http.client
 import json
 import pathlib
 import unittest
 
 from closed_server import CLOSED, MANAGER, UNKNOWN_SECRET, ClosedServer
 from dns_tools import dig
+from http_client import Connection
 from waiting import eventually
 
 ORACLE = pathlib.Path(__file__).resolve().parents[2] / "compat" / "oracle"
@@ -88,11 +88,9 @@ class Permissions(unittest.TestCase):
 
     def test_stream_ends_when_its_token_is_deleted(self):
         reader = self.server.make("token", Policies=[{"Name": self.policy_of(self.read)}])
-        connection = http.client.HTTPConnection(self.server.address, timeout=60)
-        self.addCleanup(connection.close)
-        connection.request("GET", "/v1/agent/monitor?loglevel=info",
-                           headers={"X-Consul-Token": reader["SecretID"]})
-        stream = connection.getresponse()
+        connection = self.enterContext(Connection(self.server.address, token=reader["SecretID"]))
+        connection.send("GET", "/v1/agent/monitor?loglevel=info")
+        stream = connection.stream()
         self.assertEqual(stream.status, 200)
         self.server.delete(f"/v1/acl/token/{reader['AccessorID']}")
 

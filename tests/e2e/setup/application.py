@@ -1,7 +1,6 @@
 """An application with a key and a lock in each protocol. It uses the ports of its own host."""
 
 import contextlib
-import http.client
 import json
 from collections.abc import Iterator
 from typing import Any
@@ -9,6 +8,7 @@ from typing import Any
 import zookeeper_wire as wire
 from bare_host import BareHost
 from etcd_client import base64_of
+from http_client import request
 from zookeeper_client import ZooKeeper, connect
 
 PORTS = 'ports { etcd = 2379, zookeeper = 2181 }\nzookeeper { max_session_timeout = "1h" }'
@@ -47,13 +47,11 @@ class Application:
 
     def ask(self, method: str, path: str, body: object = None, status: int = 200) -> Any:
         port, header = (2379, "Authorization") if "/v3/" in path else (8500, "X-Consul-Token")
-        with self.host.visited(), contextlib.closing(
-                http.client.HTTPConnection("127.0.0.1", port, timeout=60)) as connection:
-            connection.request(method, path, body and json.dumps(body), {header: self.token})
-            response = connection.getresponse()
-            text = response.read()
-        self.test.assertEqual(response.status, status, f"{method} {path}: {text}")
-        return json.loads(text) if text and status == 200 else None
+        with self.host.visited():
+            answer = request(f"127.0.0.1:{port}", method, path, body and json.dumps(body),
+                             {header: self.token})
+        self.test.assertEqual(answer.status, status, f"{method} {path}: {answer.body}")
+        return answer.json() if answer.body and status == 200 else None
 
     def put_etcd(self, key: str, value: str, **options: str) -> None:
         self.ask("POST", "/v3/kv/put",

@@ -2,7 +2,6 @@
 
 import collections
 import contextlib
-import http.client
 import json
 import os
 import re
@@ -11,7 +10,6 @@ import signal
 import ssl
 import tempfile
 import threading
-import time
 import unittest
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -19,10 +17,12 @@ from pathlib import Path
 
 from bare_host import QUICK_VOTES, BareHost
 from hosts import enter_own_network
+from http_client import Connection
 from server_process import binary
 from waiting import eventually
 
 WRITES = {"kv/stranger": "1", "agent/service/register": '{"Name": "stranger"}', "acl/bootstrap": ""}
+STEP_S = 180  # One step may wait for a server to start and to get its vote.
 
 
 def write_without_token(host: BareHost, denied: threading.Event,
@@ -33,15 +33,11 @@ def write_without_token(host: BareHost, denied: threading.Event,
     tls.verify_mode = ssl.CERT_NONE
     statuses: collections.Counter[int] = collections.Counter()
     while not done.wait(0.1):
-        for client in (http.client.HTTPConnection("127.0.0.1", 8500, timeout=2),
-                       http.client.HTTPSConnection("127.0.0.1", 8501, timeout=2, context=tls)):
-            with (contextlib.closing(client),
-                  contextlib.suppress(OSError, http.client.HTTPException)):
+        for client in (Connection("127.0.0.1:8500", timeout=2),
+                       Connection("127.0.0.1:8501", timeout=2, tls=tls)):
+            with client, contextlib.suppress(OSError):
                 for path, body in WRITES.items():
-                    client.request("PUT", f"/v1/{path}", body)
-                    response = client.getresponse()
-                    statuses[response.status] += 1
-                    response.read()
+                    statuses[client.request("PUT", f"/v1/{path}", body).status] += 1
         if statuses[403]:
             denied.set()
     return statuses
@@ -85,14 +81,16 @@ class Interruptions(unittest.TestCase):
         output of all runs, the last of which has ended by itself."""
         seen = progress_of(host)
         log = self.enterContext(tempfile.NamedTemporaryFile("a"))
+
+        def has_advanced() -> bool:
+            announced = re.findall(r"(?m)^.* \.\.\.$", Path(log.name).read_text())
+            news = (progress_of(host) | set(announced)) - seen
+            seen.update(news)
+            return bool(news) or process.poll() is not None
+
         for kills in range(100):
             process = host.spawn(*host.words(*words), token=token, out=log)
-            marks: set[str] = set()
-            while process.poll() is None and marks <= seen:
-                time.sleep(0.01)
-                marks = progress_of(host) | set(re.findall(r"(?m)^.* \.\.\.$",
-                                                           Path(log.name).read_text()))
-            seen |= marks
+            eventually(has_advanced, "the command is stuck", deadline_s=STEP_S, pause_s=0.01)
             process.send_signal(signal.SIGSTOP)
             visible = b" ".join(command_lines(host)).replace(bytes(host.dir), b"")
             visible = visible.replace(binary().encode(), b"")

@@ -7,9 +7,14 @@ loads the data into a running server, for trying out the web UI.
 """
 
 import json
+import pathlib
 import random
 import sys
-import urllib.request
+import urllib.parse
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
+
+from http_client import request
 
 MARKUP = "<img src=x onerror=alert(1)><b>bold</b>"
 REFUSED = "dial tcp {address}:{port}: connect: connection refused"
@@ -91,7 +96,7 @@ class Filler:
 
     def write_keys(self):
         for key, value in KEYS.items():
-            self.request("PUT", "/v1/kv/" + urllib.request.quote(key), value)
+            self.request("PUT", "/v1/kv/" + urllib.parse.quote(key), value)
         self.request("PUT", "/v1/kv/app/logo.png", b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR\0\0\0 \0\0\0 ")
 
     def take_locks(self):
@@ -109,13 +114,11 @@ class Filler:
 
 
 def main(address):
-    def request(method, path, body):
-        data = json.dumps(body) if isinstance(body, dict) else body
-        data = data.encode() if isinstance(data, str) else data
-        prepared = urllib.request.Request(address + path, data=data, method=method)
-        with urllib.request.urlopen(prepared, timeout=60) as response:
-            return json.loads(response.read())
-    Filler(request).fill()
+    def ask(method, path, body):
+        answer = request(address.removeprefix("http://"), method, path, body)
+        assert answer.status == 200, (path, answer.text())
+        return answer.json()
+    Filler(ask).fill()
 
 
 if __name__ == "__main__":

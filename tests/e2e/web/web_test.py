@@ -4,7 +4,6 @@ directory drive the browser. This file runs the servers and injects their failur
 
 import base64
 import contextlib
-import http.client
 import json
 import math
 import os
@@ -22,6 +21,7 @@ from browser import browse, obstacle
 from cluster import Cluster
 from datacenters import Datacenters
 from etcd_client import base64_of, gateway
+from http_client import Connection
 from sample import Filler
 from server_process import ServerProcess, free_port
 from waiting import eventually
@@ -56,17 +56,14 @@ def watchers(server, etcd_port):
                 (server.address, "GET", "/v1/stream?on=kv:a", None),
                 (f"127.0.0.1:{etcd_port}", "POST", "/v3/watch",
                  '{"create_request":{"key":"YQ=="}}')):
-            connection = http.client.HTTPConnection(address)
-            stack.callback(connection.close)
-            connection.request(method, target, body)
+            stack.enter_context(Connection(address)).send(method, target, body)
         yield
 
 
 class WebTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(3, {"ui_config": {"enabled": True},
-                                  "performance": {"raft_multiplier": 5}})
+        cls.cluster = Cluster(3, {"ui_config": {"enabled": True}})
         cls.cluster.members[0].extra = {"max_query_time": "5m"}
         cls.cluster.start()
         cls.addClassCleanup(cls.cluster.close)
@@ -150,13 +147,11 @@ class WebTest(unittest.TestCase):
     def test_etcd_keys_and_leases_can_be_browsed(self):
         port = free_port()
         config = {"ui_config": {"enabled": True}, "ports": {"etcd": port}}
-        with (ServerProcess(config, dev=True) as server,
-              contextlib.closing(http.client.HTTPConnection("127.0.0.1", port)) as etcd):
+        with ServerProcess(config, dev=True) as server, Connection(f"127.0.0.1:{port}") as etcd:
             def call(path, **body):
                 text = json.dumps(body, default=lambda data: base64.b64encode(data).decode())
-                etcd.request("POST", f"/v3/{path}", text)
-                response = etcd.getresponse()
-                self.assertEqual(response.status, 200, response.read())
+                answer = etcd.request("POST", f"/v3/{path}", text)
+                self.assertEqual(answer.status, 200, answer.body)
             call("lease/grant", ID=255, TTL=600)
             call("kv/put", key=b"raw\xff\0\\", value=b"k8s\0", lease=255)
             for number in range(101):

@@ -9,7 +9,6 @@ import argparse
 import contextlib
 import fnmatch
 import hashlib
-import http.client
 import json
 import lzma
 import pathlib
@@ -22,7 +21,9 @@ import time
 import etcd_wire
 import grpc
 from etcd_client import ALL_KEYS, EtcdServer
+from http_client import Connection, as_os_error
 from names import Names, shortened
+from waiting import NotInTime, eventually
 
 RECORDING = pathlib.Path(__file__).resolve().parent / "etcd-3.7.1.jsonl.xz"
 SKIPPED = {"cluster/learner": "servers join by themselves, so MemberAdd is refused"}
@@ -76,8 +77,8 @@ class Server:
         return call(requests, metadata=metadata)
 
     def http(self, verb, path, body, headers):
-        connection = http.client.HTTPConnection(self.endpoint, timeout=4 * PATIENCE)
-        connection.request(verb, path, body, headers)
+        connection = Connection(self.endpoint, timeout=4 * PATIENCE)
+        connection.send(verb, path, body and body.encode("latin-1"), headers)
         return connection
 
     def fill(self, prefix, count, each, fields):
@@ -131,7 +132,7 @@ class Stream:
             self.arrived.put({"end": "OK"})
         except grpc.RpcError as error:
             self.arrived.put({"end": failure(error)})
-        except (OSError, ValueError, AttributeError, http.client.HTTPException):
+        except (OSError, ValueError, AttributeError):
             self.arrived.put({"end": "connection lost"})
 
     def read(self, count, patience, linger):
@@ -228,16 +229,19 @@ class Player:
 
     def play(self, step):
         time.sleep(step.get("sleep", 0))
-        deadline = time.monotonic() + self.patience
-        while True:
+        got = None
+
+        def is_expected():
+            nonlocal got
             got = masked(getattr(self, "_" + step["do"])(step), step.get("ignore", []))
-            repeat = "within" in step and step["do"] == "call" and got != step["expect"]
-            if not repeat:
-                return got
-            if time.monotonic() > deadline:
+            return got == step.get("expect")
+
+        if not is_expected() and "within" in step and step["do"] == "call":
+            try:
+                eventually(is_expected, deadline_s=self.patience)
+            except NotInTime:
                 self.patience = 1
-                return got
-            time.sleep(0.1)
+        return got
 
     def _metadata(self, step):
         pairs = {"token": self.tokens.get(step["user"], step["user"])} if "user" in step else {}
@@ -295,17 +299,16 @@ class Player:
 
     def _http(self, step):
         try:
-            connection = self._connect(step)
-            response = connection.getresponse()
-            data = response.read()
-            connection.close()
-        except (OSError, http.client.HTTPException) as error:
+            with self._connect(step) as connection:
+                answer = connection.receive()
+        except OSError as error:
             return {"error": type(error).__name__}
-        body = parsed(data)
+        body = parsed(answer.body)
         if "lines" in step:
-            body = [start for start in step["lines"] if f"\n{start}".encode() in b"\n" + data]
+            body = [start for start in step["lines"]
+                    if f"\n{start}".encode() in b"\n" + answer.body]
         self._keep_token(step, body)
-        return {"status": response.status, "type": response.getheader("Content-Type"),
+        return {"status": answer.status, "type": answer.headers["Content-Type"],
                 "body": self.names.reply(body, text=True)}
 
     def _open(self, step):
@@ -314,8 +317,9 @@ class Player:
 
             def lines():
                 connection = self._connect(step)
-                sockets.append(connection.sock)
-                yield from map(parsed, connection.getresponse())
+                sockets.append(connection.connect())
+                with as_os_error():
+                    yield from map(parsed, connection.stream())
 
             def hang_up():
                 with contextlib.suppress(OSError, IndexError):  # the server was first
