@@ -1,11 +1,11 @@
 """A client that requests a lock over its own connection and records the timing of the response."""
 
 import contextlib
-import http.client
 import socket
 import threading
 import time
 
+from http_client import Connection, as_os_error
 from waiting import DEADLINE_S
 
 
@@ -19,15 +19,15 @@ class LockClient:
         self.is_told = False
         self.refusal = ""
         self._answered = threading.Event()
-        self._connection = http.client.HTTPConnection(address)
-        self._connection.request("PUT", target, headers=headers or {})
-        self._socket = self._connection.sock
+        self._connection = Connection(address, timeout=None)
+        self._socket = self._connection.connect()
+        self._connection.send("PUT", target, headers=headers)
         self._reader = threading.Thread(target=self._read, daemon=True)
         self._reader.start()
 
     def _read(self):
         try:
-            with self._connection.getresponse() as answer:
+            with as_os_error(), self._connection.stream() as answer:
                 self.status = answer.status
                 if answer.status != 200:
                     self.refusal = answer.read().decode()
@@ -37,7 +37,7 @@ class LockClient:
                 self._answered.set()
                 while answer.read(1):
                     pass
-        except (OSError, ValueError, http.client.HTTPException) as error:
+        except (OSError, ValueError) as error:
             self.refusal = repr(error)
             self.is_told = self.ended is None
         finally:

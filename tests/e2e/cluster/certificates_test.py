@@ -1,6 +1,5 @@
 """A cluster that issues its own node certificates: issuance, renewal, new nodes and revocation."""
 
-import http.client
 import json
 import os
 import pathlib
@@ -11,6 +10,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster
+from http_client import Connection
 from server_process import free_port
 from waiting import eventually
 
@@ -67,16 +67,14 @@ class SecuredCluster(unittest.TestCase):
     def https(self, member):
         """Returns a connection that trusts only the cluster CA, and its first response."""
         context = ssl.create_default_context(cafile=self.certs(member) / "authorities.pem")
-        connection = http.client.HTTPSConnection("127.0.0.1", member.ports["https"], timeout=60,
-                                                 context=context)
+        connection = Connection(f"127.0.0.1:{member.ports['https']}", tls=context)
         self.addCleanup(connection.close)
         self.ask(connection)
         return connection
 
     def ask(self, connection):
-        connection.request("GET", "/v1/status/leader")
-        answer = connection.getresponse()
-        self.assertEqual((answer.status, bool(answer.read())), (200, True))
+        answer = connection.request("GET", "/v1/status/leader")
+        self.assertEqual((answer.status, bool(answer.body)), (200, True))
 
 
 class Certificates(SecuredCluster):
@@ -88,7 +86,7 @@ class Certificates(SecuredCluster):
         for member in self.everybody:
             key = self.certs(member) / "node-key.pem"
             self.assertEqual(key.stat().st_mode & 0o777, 0o600)
-            peer = self.https(member).sock.getpeercert()
+            peer = self.https(member).connect().getpeercert()
             names = [name for _, name in peer["subjectAltName"]]
             self.assertIn(f"{member.node}.node.dc1.consul", names)
             self.assertEqual("server.dc1.consul" in names, member in self.cluster.members)
@@ -173,7 +171,7 @@ class Renewal(SecuredCluster):
     def test_no_connection_or_lease_is_lost_over_ten_renewals(self):
         self.lead_to("enclosed", CertificateTTL=f"{TTL_S}s")
         connections = [self.https(member) for member in self.everybody]
-        sockets = [connection.sock for connection in connections]
+        sockets = [connection.connect() for connection in connections]
         serials = [sock.getpeercert()["serialNumber"] for sock in sockets]
         agent = self.agents[0]
         session = agent.put("/v1/session/create", {"TTL": "10s"}).json()["ID"]
@@ -186,13 +184,13 @@ class Renewal(SecuredCluster):
                 self.ask(connection)
             self.assertEqual(agent.put(f"/v1/session/renew/{session}").status, 200)
             time.sleep(1)
-        self.assertEqual([connection.sock for connection in connections], sockets)
+        self.assertEqual([connection.connect() for connection in connections], sockets)
         self.assertEqual(agent.get("/v1/kv/lock").json()[0]["Session"], session)
         self.assertEqual(self.links(), links)
         self.assertNotIn("lost server", agent.log())
         self.assertEqual(seen, [])
         for member, serial in zip(self.everybody, serials):
-            self.assertNotEqual(self.https(member).sock.getpeercert()["serialNumber"], serial)
+            self.assertNotEqual(self.https(member).connect().getpeercert()["serialNumber"], serial)
             self.assertNotIn("has expired", member.log())
 
     def links(self):

@@ -3,14 +3,13 @@ methods. What they refuse is in refusals_test.py.
 """
 
 import base64
-import http.client
 import json
 import pathlib
 import re
 import unittest
 
+from http_client import Connection
 from server_process import ServerProcess
-from waiting import DEADLINE_S
 
 DOCUMENT = pathlib.Path(__file__).resolve().parents[3] / "docs" / "reference/compatibility.md"
 OLD_KEY = base64.b64encode(b"o" * 16).decode()
@@ -270,10 +269,9 @@ class Endpoints(unittest.TestCase):
         self.assertEqual(stale, [])
 
     def test_metrics_are_streamed_line_by_line(self):
-        connection = http.client.HTTPConnection(self.server.address, timeout=DEADLINE_S)
-        self.addCleanup(connection.close)
-        connection.request("GET", "/v1/agent/metrics/stream")
-        answer = connection.getresponse()
+        connection = self.enterContext(Connection(self.server.address))
+        connection.send("GET", "/v1/agent/metrics/stream")
+        answer = connection.stream()
         self.assertEqual((answer.status, answer.getheader("Content-Type")),
                          (200, "application/json"))
         self.assertIn("Gauges", json.loads(answer.readline()))

@@ -9,11 +9,11 @@ import pathlib
 import re
 import select
 import shutil
-import socket
 import stat
 import tempfile
 import unittest
 
+from http_client import Connection
 from server_process import ServerProcess
 from waiting import eventually
 
@@ -25,28 +25,22 @@ class Connections(unittest.TestCase):
     def setUp(self):
         self.server = ServerProcess().start()
         self.addCleanup(self.server.close)
-        self.sockets = []
 
-    def tearDown(self):
-        for one in self.sockets:
-            one.close()
-
-    def connect(self):
-        one = socket.create_connection(("127.0.0.1", self.server.http_port), timeout=30)
-        self.sockets.append(one)
-        return one
-
-    def ask(self, one):
-        one.sendall(b"GET /v1/status/leader HTTP/1.1\r\nHost: x\r\n\r\n")
-        return one.recv(65536)
+    def ask(self, connection):
+        self.assertEqual(connection.request("GET", "/v1/status/leader").status, 200)
 
     def test_200_of_one_address_are_served_and_the_next_replaces_the_longest_idle(self):
-        for _ in range(CONNECTIONS_MAX):
-            self.assertTrue(self.ask(self.connect()).startswith(b"HTTP/1.1 200 "))
-        self.assertEqual(select.select(self.sockets, [], [], 0)[0], [])
-        self.assertTrue(self.ask(self.connect()).startswith(b"HTTP/1.1 200 "))
-        self.assertEqual(self.sockets[0].recv(1), b"")
-        self.assertTrue(self.ask(self.sockets[1]).startswith(b"HTTP/1.1 200 "))
+        *admitted, extra = (self.enterContext(Connection(self.server.address))
+                            for _ in range(CONNECTIONS_MAX + 1))
+        sockets = []
+        for connection in admitted:
+            sockets.append(connection.connect())
+            self.ask(connection)
+        self.assertEqual(select.select(sockets, [], [], 0)[0], [])
+
+        self.ask(extra)
+        self.assertEqual(sockets[0].recv(1), b"")
+        self.ask(admitted[1])
 
 
 class Options(unittest.TestCase):

@@ -12,7 +12,6 @@ import os
 import random
 import threading
 import unittest
-import urllib.error
 
 from server_process import ServerProcess
 
@@ -37,14 +36,14 @@ class Writer(threading.Thread):
             while not self.ending.is_set():
                 try:
                     self.step()
-                except (OSError, urllib.error.URLError, json.JSONDecodeError, ValueError):
+                except (OSError, json.JSONDecodeError, ValueError):
                     self.ending.wait(0.005)
         except AssertionError as wrong:
             self.wrong = wrong
 
     def read(self):
         """(number, ModifyIndex) as stored; both keys of the pair must agree."""
-        answer = self.server.get(f"/v1/kv/{self.key}?recurse&consistent", timeout=5)
+        answer = self.server.get(f"/v1/kv/{self.key}?recurse&consistent")
         if answer.status == 404:
             return 0, [0, 0]
         if answer.status != 200:
@@ -64,7 +63,7 @@ class Writer(threading.Thread):
         value = base64.b64encode(str(number + 1).encode()).decode()
         ops = [{"KV": {"Verb": "cas", "Key": f"{self.key}/{n + 1}", "Value": value,
                        "Index": indexes[n]}} for n in range(2)]
-        answer = self.server.put("/v1/txn", ops, timeout=5)
+        answer = self.server.put("/v1/txn", ops)
         if answer.status == 409:
             raise AssertionError(f"applied twice, or by another: {answer.text()}")
         if answer.status == 200:

@@ -7,7 +7,6 @@ CONCLAVE_LIST_KEYS=200000 sets another number of keys.
 import base64
 import concurrent.futures
 import gzip
-import http.client
 import json
 import os
 import pathlib
@@ -15,6 +14,7 @@ import re
 import threading
 import unittest
 
+from http_client import Connection
 from server_process import ServerProcess
 from waiting import eventually
 
@@ -42,17 +42,15 @@ class LargeLists(unittest.TestCase):
         options = os.environ.get("ASAN_OPTIONS", "")
         os.environ["ASAN_OPTIONS"] = ":".join(filter(None, [options, QUARANTINE]))
         cls.server = ServerProcess().start()
-        connection = http.client.HTTPConnection("127.0.0.1", cls.server.http_port, timeout=120)
+        connection = Connection(cls.server.address, timeout=120)
         for first in range(0, KEYS, OPERATIONS):
             numbers = range(first, min(first + OPERATIONS, KEYS))
             operations = [{"KV": {"Verb": "set", "Key": key(n),
                                   "Value": base64.b64encode(value(n).encode()).decode()}}
                           for n in numbers]
-            connection.request("PUT", "/v1/txn", json.dumps(operations))
-            response = connection.getresponse()
-            body = response.read()
-            if response.status != 200:
-                raise AssertionError(body)
+            answer = connection.request("PUT", "/v1/txn", operations)
+            if answer.status != 200:
+                raise AssertionError(answer.body)
         connection.close()
 
     @classmethod
@@ -132,13 +130,17 @@ class LargeLists(unittest.TestCase):
         self.assertLess(len(packed.body), len(pretty.body) // 4)
 
     def test_others_are_answered_while_a_client_reads_slowly(self):
-        slow = http.client.HTTPConnection("127.0.0.1", self.server.http_port, timeout=600)
-        response = None
-        while response is None or response.status == 503:
-            if response is not None:
-                response.read()
-            slow.request("GET", "/v1/kv/big/?recurse")
-            response = slow.getresponse()
+        slow = Connection(self.server.address, timeout=600)
+
+        def begin_list():
+            slow.send("GET", "/v1/kv/big/?recurse")
+            response = slow.stream()
+            if response.status != 503:
+                return response
+            response.read()
+            return None
+
+        response = eventually(begin_list, "every list takes too long", self.server, deadline_s=300)
         first = response.read(1000)
         # The whole list is rendered but mostly not sent, and it holds no read transaction.
         for number in range(200):

@@ -12,8 +12,8 @@ import threading
 import time
 import unittest
 import urllib.parse
-import urllib.request
 
+from http_client import request
 from server_process import ServerProcess, binary, free_port
 from tls_test import CertFiles
 from waiting import eventually
@@ -106,17 +106,11 @@ class Logins(unittest.TestCase):
         self.addCleanup(self.server.close)
         # start() normally waits for the node to be listed, which needs a token here.
         self.server.start(wait=False)
-        eventually(self.is_ready)
+        eventually(lambda: self.ask_as_manager("GET", "/v1/acl/tokens").status == 200)
 
     def start_with_one_cache(self, **config):
         """For tests that count fetches: each front thread caches an issuer's keys itself."""
         self.start(performance={"front_threads": 0}, **config)
-
-    def is_ready(self):
-        try:
-            return self.ask_as_manager("GET", "/v1/acl/tokens").status == 200
-        except OSError:
-            return False
 
     def ask_as_manager(self, method, path, body=None):
         return self.server.request(method, path, body, headers={"X-Consul-Token": MANAGER})
@@ -210,6 +204,13 @@ class Tokens(Logins):
 
 
 class Browsers(Logins):
+    def browse(self, url):
+        """Follows redirects, as a browser does."""
+        parts = urllib.parse.urlsplit(url)
+        page = request(parts.netloc, "GET", f"{parts.path}?{parts.query}",
+                       tls=self.certs.client() if parts.scheme == "https" else None)
+        return self.browse(page.headers["Location"]) if page.status == 302 else page
+
     def test_browser_login(self):
         self.start()
         key = Key(self.certs.directory, "key")
@@ -246,10 +247,9 @@ class Browsers(Logins):
                  f"-token-sink-file={sink}"],
                 stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as command:
             address = next(line.strip() for line in command.stdout if "https://" in line)
-            browser = urllib.request.build_opener(
-                urllib.request.HTTPSHandler(context=self.certs.client()))
-            with browser.open(address, timeout=60) as page:
-                self.assertIn(b"terminal", page.read())
+            page = self.browse(address)
+            self.assertEqual(page.status, 200, page.text())
+            self.assertIn("terminal", page.text())
             self.assertEqual(command.wait(timeout=60), 0, command.stderr.read())
         own = self.server.get("/v1/acl/token/self",
                               headers={"X-Consul-Token": sink.read_text(encoding="utf-8")})
@@ -298,12 +298,10 @@ class Certificates(Logins):
         cli = self.certs.make("cli")
         self.make_method("hosts", "tls", None, BindName="shop",
                          Selector='subject.common_name != ""')
-        body = json.dumps({"AuthMethod": "hosts"}).encode()
-        request = urllib.request.Request(f"https://127.0.0.1:{port}/v1/acl/login", data=body,
-                                         method="POST")
-        with urllib.request.urlopen(request, timeout=60,
-                                    context=self.certs.client(cli)) as answer:
-            self.assertEqual(json.load(answer)["ServiceIdentities"], [{"ServiceName": "shop"}])
+        answer = request(f"127.0.0.1:{port}", "POST", "/v1/acl/login", {"AuthMethod": "hosts"},
+                         tls=self.certs.client(cli))
+        self.assertEqual(answer.status, 200, answer.text())
+        self.assertEqual(answer.json()["ServiceIdentities"], [{"ServiceName": "shop"}])
         refused = self.log_in("hosts", "")
         self.assertEqual(refused.status, 403)
         self.assertIn("no client certificate was presented", refused.text())

@@ -8,10 +8,10 @@ import ssl
 import subprocess
 import tempfile
 import unittest
-import urllib.request
 
 from cluster import Cluster
 from dns_tools import dig
+from http_client import request
 from server_process import binary, free_address
 from waiting import eventually
 
@@ -341,9 +341,7 @@ class Rotation(SecuredRecovery):
         context.check_hostname = False
         try:
             address = self.agent.extra["addresses"]["https"]
-            with urllib.request.urlopen(f"https://{address}:8501/v1/status/leader", timeout=60,
-                                        context=context):
-                return True
+            return request(f"{address}:8501", "GET", "/v1/status/leader", tls=context).status == 200
         except OSError:
             return False
 

@@ -4,7 +4,6 @@ failing.
 Runs in a loopback-only network namespace and inspects the traffic.
 """
 
-import http.client
 import json
 import re
 import threading
@@ -13,6 +12,7 @@ import unittest
 
 from capture import Capture
 from cluster import Cluster
+from http_client import Connection
 from waiting import eventually
 
 # Each node has its own address, because all use the same HTTPS port.
@@ -30,13 +30,12 @@ class Client(threading.Thread):
         super().__init__(daemon=True)
         self.load, self.member, self.number = load, member, number
         self.done, self.failed = 0, []
-        self.connection = http.client.HTTPConnection("127.0.0.1", member.http_port, timeout=60)
+        self.connection = Connection(member.address)
 
     def ask(self, method, target, body=None, expected=(200,)):
         headers = {"X-Consul-Token": self.load.token} if self.load.token else {}
-        self.connection.request(method, target, body, headers)
-        answer = self.connection.getresponse()
-        text = answer.read().decode()
+        answer = self.connection.request(method, target, body, headers)
+        text = answer.text()
         if answer.status not in expected:
             raise AssertionError(f"{method} {target} at {self.member.node}: "
                                  f"{answer.status} {text}")
@@ -61,7 +60,7 @@ class Client(threading.Thread):
             turn += 1
             try:
                 self.round(turn)
-            except (OSError, AssertionError, http.client.HTTPException) as error:
+            except (OSError, AssertionError) as error:
                 self.failed.append(f"{time.strftime('%X')} {type(error).__name__}: {error}")
                 self.connection.close()
                 time.sleep(0.1)
@@ -105,7 +104,7 @@ class Securing(unittest.TestCase):
 
     def run_command(self, *words, token=""):
         done = self.cluster.members[0].run(
-            *words, environment={"CONSUL_HTTP_TOKEN": token} if token else {})
+            *words, environment={"CONSUL_HTTP_TOKEN": token} if token else {}, timeout=180)
         self.assertEqual(done.returncode, 0, f"{done.stdout}\n{done.stderr}\n{self.cluster.logs()}")
         return done.stdout
 

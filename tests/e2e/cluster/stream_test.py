@@ -5,7 +5,7 @@ CONCLAVE_STREAM_KILLS=200 raises the number of kills from the default of ten.
 """
 
 import base64
-import http.client
+import contextlib
 import json
 import os
 import random
@@ -13,7 +13,8 @@ import threading
 import unittest
 import urllib.parse
 
-from cluster import Cluster
+from cluster import QUICK_ELECTIONS, Cluster
+from http_client import Connection, as_os_error
 from stream_kills import StreamKills
 from waiting import DEADLINE_S, eventually
 
@@ -48,17 +49,13 @@ class Watcher(threading.Thread):
             return
         after = {} if self.place is None else {"after": self.place}
         query = urllib.parse.urlencode({**self.parameters, **after}, doseq=True)
-        connection = http.client.HTTPConnection(member.address, timeout=DEADLINE_S)
-        try:
-            connection.request("GET", f"/v1/stream?{query}")
-            answer = connection.getresponse()
+        # The server may be killed at any time.
+        with contextlib.suppress(OSError), as_os_error(), Connection(member.address) as connection:
+            connection.send("GET", f"/v1/stream?{query}")
+            answer = connection.stream()
             if answer.status == 200:
                 self.connections += 1
                 self.take(answer)
-        except (OSError, http.client.HTTPException):
-            pass  # The server was killed.
-        finally:
-            connection.close()
 
     def take(self, answer):
         while (line := answer.readline()).endswith(b"\n"):
@@ -81,7 +78,7 @@ class Watcher(threading.Thread):
 class Stream(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(3).start()
+        cls.cluster = Cluster(3, QUICK_ELECTIONS).start()
         cls.addClassCleanup(cls.cluster.close)
         cls.agent = cls.cluster.add_agent("host").start().wait_until_listed()
 

@@ -4,9 +4,9 @@ import json
 import ssl
 import threading
 import unittest
-import urllib.request
 
 from cluster import Cluster
+from http_client import request
 from server_process import ServerProcess, free_port
 from tls_test import CertFiles
 from waiting import eventually
@@ -60,15 +60,8 @@ class OneServer(unittest.TestCase):
         port = free_port()
         self.assertEqual(self.reload({"ports": {"https": port}, **tls}).returncode, 0)
         context = ssl.create_default_context(cafile=certs.ca)
-
-        def answers():
-            url = f"https://127.0.0.1:{port}/v1/status/leader"
-            try:
-                with urllib.request.urlopen(url, context=context, timeout=60) as answer:
-                    return answer.status == 200
-            except OSError:
-                return False
-        eventually(answers)
+        eventually(lambda: request(f"127.0.0.1:{port}", "GET", "/v1/status/leader",
+                                   tls=context).status == 200, "HTTPS does not open", self.server)
 
 
 class Nodes(unittest.TestCase):

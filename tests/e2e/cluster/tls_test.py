@@ -1,6 +1,5 @@
 """TLS with certificates from `conclave tls`: HTTPS, the node-to-node port and the CLI."""
 
-import http.client
 import json
 import os
 import pathlib
@@ -13,6 +12,7 @@ import time
 import unittest
 
 from cluster import Cluster
+from http_client import Connection
 from server_process import ServerProcess, binary, free_port
 from waiting import eventually
 
@@ -65,35 +65,27 @@ class Https(unittest.TestCase):
         return server.start()
 
     def connect(self, identity=None):
-        connection = http.client.HTTPSConnection(
-            "127.0.0.1", self.port, timeout=60, context=self.certs.client(identity))
-        self.addCleanup(connection.close)
-        return connection
-
-    @staticmethod
-    def ask(connection, method, target, body=None):
-        connection.request(method, target, body)
-        answer = connection.getresponse()
-        return answer.status, answer.read(), answer.headers
+        return self.enterContext(
+            Connection(f"127.0.0.1:{self.port}", tls=self.certs.client(identity)))
 
     def test_one_connection_carries_writes_reads_and_a_watch(self):
         server = self.start()
         connection = self.connect()
         large = os.urandom(300_000)
-        self.assertEqual(self.ask(connection, "PUT", "/v1/kv/a", large)[:2], (200, b"true"))
-        status, body, headers = self.ask(connection, "GET", "/v1/kv/a?raw")
-        self.assertEqual((status, body), (200, large))
-        index = headers["X-Consul-Index"]
-        connection.request("GET", f"/v1/kv/a?raw&index={index}&wait=60s")
+        written = connection.request("PUT", "/v1/kv/a", large)
+        self.assertEqual((written.status, written.body), (200, b"true"))
+        read = connection.request("GET", "/v1/kv/a?raw")
+        self.assertEqual((read.status, read.body), (200, large))
+        connection.send("GET", f"/v1/kv/a?raw&index={read.index()}&wait=60s")
         eventually(lambda: server.parked_queries() == 1)
         server.put("/v1/kv/a", "new")
-        self.assertEqual(connection.getresponse().read(), b"new")
+        self.assertEqual(connection.receive().body, b"new")
 
     def test_client_disconnect_is_detected(self):
         server = self.start()
         connection = self.connect()
-        index = self.ask(connection, "GET", "/v1/kv/a")[2]["X-Consul-Index"]
-        connection.request("GET", f"/v1/kv/a?index={index}&wait=10m")
+        index = connection.request("GET", "/v1/kv/a").index()
+        connection.send("GET", f"/v1/kv/a?index={index}&wait=10m")
         eventually(lambda: server.parked_queries() == 1)
         connection.close()
         eventually(lambda: server.parked_queries() == 0)
@@ -101,27 +93,27 @@ class Https(unittest.TestCase):
     def test_certificates_are_replaced_without_closing_connections(self):
         self.start()
         connection = self.connect()
-        self.assertEqual(self.ask(connection, "PUT", "/v1/kv/a", "1")[0], 200)
-        before = connection.sock.getpeercert()["serialNumber"]
+        self.assertEqual(connection.request("PUT", "/v1/kv/a", "1").status, 200)
+        old_socket = connection.connect()
+        before = old_socket.getpeercert()["serialNumber"]
         later = self.certs.make("server", 1)
         for name in ("cert_file", "key_file"):
             os.replace(later[name], self.files[name])
 
         def replaced():
-            fresh = self.connect()
-            fresh.connect()
-            return fresh.sock.getpeercert()["serialNumber"] != before
+            with self.connect() as fresh:
+                return fresh.connect().getpeercert()["serialNumber"] != before
         eventually(replaced)
-        old_socket = connection.sock
-        self.assertEqual(self.ask(connection, "GET", "/v1/kv/a?raw")[:2], (200, b"1"))
-        self.assertIs(connection.sock, old_socket)
+        read = connection.request("GET", "/v1/kv/a?raw")
+        self.assertEqual((read.status, read.body), (200, b"1"))
+        self.assertIs(connection.connect(), old_socket)
 
     def test_verify_incoming_requires_a_certificate(self):
         self.start(verify_incoming=True)
         with self.assertRaises(OSError):
-            self.ask(self.connect(), "GET", "/v1/status/leader")
+            self.connect().request("GET", "/v1/status/leader")
         cli = self.certs.make("cli")
-        self.assertEqual(self.ask(self.connect(cli), "GET", "/v1/status/leader")[0], 200)
+        self.assertEqual(self.connect(cli).request("GET", "/v1/status/leader").status, 200)
         environment = {
             "CONSUL_HTTP_ADDR": f"127.0.0.1:{self.port}", "CONSUL_HTTP_SSL": "true",
             "CONSUL_CACERT": self.certs.ca, "CONSUL_CLIENT_CERT": cli["cert_file"],

@@ -6,11 +6,11 @@ import subprocess
 import tempfile
 import unittest
 import urllib.parse
-import urllib.request
 
 from cluster import Cluster
+from http_client import request
 from server_process import ServerProcess, binary, free_port
-from waiting import DEADLINE_S, eventually
+from waiting import eventually
 
 MANAGER = "6ae0405b-9e34-4665-b481-08e1d7a6addc"
 READS = ("keys", "key?key=a", "changes", "leases", "lease/ff")
@@ -22,12 +22,10 @@ def encoded(data):
 
 def call(port, path, token="", **body):
     """Calls the JSON gateway of an etcd port."""
-    request = urllib.request.Request(
-        f"http://127.0.0.1:{port}/v3/{path}", json.dumps(body, default=encoded).encode(),
-        {"Authorization": token} if token else {})
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with opener.open(request, timeout=DEADLINE_S) as response:
-        return json.load(response)
+    answer = request(f"127.0.0.1:{port}", "POST", f"/v3/{path}", json.dumps(body, default=encoded),
+                     {"Authorization": token} if token else {})
+    assert answer.status == 200, answer.text()
+    return answer.json()
 
 
 def view(node, target, token=""):
@@ -141,13 +139,7 @@ class EtcdView(unittest.TestCase):
         server = ServerProcess({"acl": access, "ports": {"etcd": port}})
         self.addCleanup(server.close)
         server.start(wait=False)
-
-        def is_ready():
-            try:
-                return view(server, "status", MANAGER).status == 200
-            except OSError:
-                return False
-        eventually(is_ready)
+        eventually(lambda: view(server, "status", MANAGER).status == 200)
         fill(port, MANAGER)
 
         def token(name, rules):

@@ -1,6 +1,5 @@
 """`conclave monitor` and the endpoints behind it."""
 
-import http.client
 import json
 import os
 import re
@@ -9,8 +8,9 @@ import signal
 import subprocess
 import unittest
 
+from http_client import Connection
 from server_process import ServerProcess, binary
-from waiting import DEADLINE_S
+from waiting import DEADLINE_S, eventually
 
 
 class MonitorCommand(unittest.TestCase):
@@ -28,15 +28,17 @@ class MonitorCommand(unittest.TestCase):
 
     def first_line(self, process):
         """Logs something again and again, because nothing tells when the command listens."""
-        while not select.select([process.stdout], [], [], 0)[0]:
+        def has_printed():
             self.server.run("reload")
+            return select.select([process.stdout], [], [], 0)[0]
+
+        eventually(has_printed, "the command prints nothing", self.server)
         return process.stdout.readline()
 
     def connect(self, target):
-        connection = http.client.HTTPConnection(self.server.address, timeout=DEADLINE_S)
-        self.addCleanup(connection.close)
-        connection.request("GET", target)
-        return connection.getresponse()
+        connection = self.enterContext(Connection(self.server.address))
+        connection.send("GET", target)
+        return connection.stream()
 
     def test_lines_arrive_as_they_are_written(self):
         # The head of the answer comes at once, so the client listens before the line is written.

@@ -1,14 +1,15 @@
 """`conclave queue`, `elect` and `limit` against a server."""
 
 import concurrent.futures
-import http.client
 import os
+import re
 import signal
 import subprocess
 import time
 import unittest
 
 from cluster import Cluster
+from http_client import Connection
 from server_process import ServerProcess, binary
 from waiting import DEADLINE_S, eventually
 
@@ -30,6 +31,10 @@ class QueueCommands(unittest.TestCase):
         self.addCleanup(process.communicate, timeout=DEADLINE_S)
         self.addCleanup(process.kill)
         return process
+
+    def blocking_queries(self):
+        text = self.server.get("/metrics").text()
+        return float(re.search(r"(?m)^consul_http_queries_blocking (\S+)$", text)[1])
 
     def test_a_task_is_done_when_its_command_succeeds(self):
         for words in (("-pause=1h", "jobs", "one"), ("jobs", "two"), ("jobs", "three")):
@@ -64,8 +69,7 @@ class QueueCommands(unittest.TestCase):
                                    headers={"X-Conclave-Request-Id": "twice"})
         with concurrent.futures.ThreadPoolExecutor(2) as attempts:
             both = [attempts.submit(take), attempts.submit(take)]
-            eventually(lambda: "\nconsul_http_queries_blocking 2\n"
-                       in self.server.get("/metrics").text())
+            eventually(lambda: self.blocking_queries() == 2)
             self.server.put("/v1/queue/twice", "task")
         self.assertEqual([one.result().text() for one in both], ["task", "task"])
 
@@ -137,7 +141,9 @@ class QueueCommands(unittest.TestCase):
 
     def test_waiter_survives_a_server_restart(self):
         fence = self.server.put("/v1/lock/restart?limit=1&ttl=1h").text().strip()
+        eventually(lambda: self.blocking_queries() == 0, "an earlier query still waits")
         worker = self.begin("queue", "take", "-wait=2m", "restart", "cat")
+        eventually(self.blocking_queries, "the worker does not wait")
         limited = self.begin("limit", "-timeout=2m", "restart", "echo ran")
         eventually(lambda: self.server.get("/v1/lock/restart").json()["Waiting"] == 1)
         time.sleep(3)  # An error within the first second is not retried.
@@ -168,10 +174,10 @@ class StalledServers(unittest.TestCase):
                 queue = f"/v1/queue/{role}"
                 other.put(queue, "task")
                 stalled.signal(signal.SIGSTOP)
-                worker = http.client.HTTPConnection(stalled.address)
-                worker.request("PUT", f"{queue}/take?wait=1m&lease=1h",
-                               headers={"X-Conclave-Request-Id": role})
-                worker.close()
+                os.waitid(os.P_PID, stalled.process.pid, os.WSTOPPED)
+                with Connection(stalled.address) as worker:
+                    worker.send("PUT", f"{queue}/take?wait=1m&lease=1h",
+                                headers={"X-Conclave-Request-Id": role})
                 cluster.write("during", role, other)
                 stalled.signal(signal.SIGCONT)
                 for _ in range(3):  # These follow the take into the log.

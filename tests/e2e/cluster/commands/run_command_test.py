@@ -8,9 +8,9 @@ import subprocess
 import sys
 import tempfile
 import unittest
-import urllib.request
 
 from closed_server import ClosedServer
+from http_client import request
 from node_process import SANITIZER_WORDS
 from server_process import ServerProcess, binary, free_port
 from waiting import DEADLINE_S, eventually
@@ -69,8 +69,7 @@ class Wrapped:
         return words in (self.folder / "log").read_text()
 
     def serves(self):
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/started") as response:
-            return response.status == 200
+        return request(f"127.0.0.1:{self.port}", "GET", "/started").status == 200
 
     def signal_until(self, holds, number=signal.SIGTERM):
         """Repeats the signal, because the wrapper takes two in quick succession for one."""

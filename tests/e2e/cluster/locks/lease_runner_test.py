@@ -1,7 +1,6 @@
 """What every command that runs a child under a lease guarantees, and the limits around it."""
 
 import getpass
-import http.client
 import os
 import pathlib
 import re
@@ -13,6 +12,7 @@ import time
 import unittest
 
 from cluster import Cluster
+from http_client import Connection
 from server_process import ServerProcess, binary
 from waiting import DEADLINE_S, eventually
 
@@ -158,9 +158,8 @@ class ConnectionLimits(JobTest):
 
     def ask(self, target):
         """Sends a request on a new connection, which stays open."""
-        connection = http.client.HTTPConnection(self.server.address, timeout=DEADLINE_S)
-        self.addCleanup(connection.close)
-        connection.request("GET", target)
+        connection = self.enterContext(Connection(self.server.address))
+        connection.send("GET", target)
         return connection
 
     def test_watchers_leave_room_for_other_clients(self):
@@ -168,14 +167,13 @@ class ConnectionLimits(JobTest):
         # As Prometheus does: each asks without an index, and then waits.
         for number in range(60):
             watcher = self.ask(f"/v1/health/service/s{number}?wait=2m")
-            answer = watcher.getresponse()
-            self.assertEqual((answer.status, answer.read()), (200, b"[]"))
-            watcher.request("GET", f"/v1/health/service/s{number}?wait=2m"
-                                   f"&index={answer.headers['X-Consul-Index']}")
+            answer = watcher.receive()
+            self.assertEqual((answer.status, answer.body), (200, b"[]"))
+            watcher.send("GET", f"/v1/health/service/s{number}?wait=2m&index={answer.index()}")
         eventually(lambda: self.server.parked_queries() >= 60, "the watchers do not wait")
-        refused = self.ask("/v1/kv/a?index=1").getresponse()
+        refused = self.ask("/v1/kv/a?index=1").receive()
         self.assertEqual(refused.status, 429)
-        self.assertIn(b"limits.http_max_blocking_conns_per_client is 60", refused.read())
+        self.assertIn(b"limits.http_max_blocking_conns_per_client is 60", refused.body)
         self.assertEqual(self.server.get("/v1/agent/ready").status, 200)
         for words in (["reload"], ["lock", "a", "true"], ["lock", "-fair", "a", "true"]):
             ran = self.server.run(*words)
@@ -185,10 +183,9 @@ class ConnectionLimits(JobTest):
         self.serve(http_max_conns_per_client=20)
         jobs = self.start_all(self.server, WORK)
         others = []
-        while (answer := (other := self.ask("/v1/status/leader")).getresponse()).status == 200:
-            answer.read()
+        while (other := self.ask("/v1/status/leader")).receive().status == 200:
             # An unfinished request keeps the connection from being evicted as idle.
-            other.request("PUT", "/v1/kv/slow", headers={"Content-Length": "1"})
+            other.send("PUT", "/v1/kv/slow", headers={"Content-Length": "1"})
             others.append(other)
         self.assertIn("limits.http_max_conns_per_client is 20",
                       self.server.run("lock", "new", "true").stderr)

@@ -1,6 +1,5 @@
 """Elections, queues, conditions and streams through an agent, while it or its servers fail."""
 
-import http.client
 import os
 import pathlib
 import signal
@@ -11,6 +10,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster
+from http_client import Connection, as_os_error
 from server_process import binary
 from waiting import DEADLINE_S, eventually
 
@@ -110,13 +110,13 @@ class ThroughAnAgent(ClusterTest):
         eventually(lambda: self.agent.get(target).status == 404, "it still passes", self.cluster)
 
     def test_a_stream_without_a_server_does_not_end_as_a_success(self):
-        connection = http.client.HTTPConnection(self.agent.address, timeout=120)
-        self.addCleanup(connection.close)
-        connection.request("GET", "/v1/stream?on=kv&format=text")
-        answer = connection.getresponse()
+        connection = self.enterContext(Connection(self.agent.address, timeout=120))
+        connection.send("GET", "/v1/stream?on=kv&format=text")
+        answer = connection.stream()
         self.assertIn(b"bookmark", answer.readline())
         self.server.kill()
-        self.assertRaises(http.client.IncompleteRead, answer.read)
+        with self.assertRaisesRegex(ConnectionError, "IncompleteRead"), as_os_error():
+            answer.read()
 
 
 class WithoutAQuorum(ClusterTest):

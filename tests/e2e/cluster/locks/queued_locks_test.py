@@ -1,12 +1,13 @@
 """Fair locks (/v1/lock) in a cluster: queue order survives a leader change, and a connection-bound
 lock is released when its agent or server dies."""
 
-import http.client
+import contextlib
 import socket
 import time
 import unittest
 
-from cluster import Cluster
+from cluster import QUICK_ELECTIONS, Cluster
+from http_client import Connection
 from waiting import DEADLINE_S, eventually
 
 
@@ -14,28 +15,28 @@ class Client:
     """Holds a lock for as long as it is connected."""
 
     def __init__(self, member, lock, wait="10m"):
-        self.connection = http.client.HTTPConnection(member.address, timeout=2 * DEADLINE_S)
-        self.connection.request("PUT", f"/v1/lock/{lock}?wait={wait}")
+        self.connection = Connection(member.address, timeout=2 * DEADLINE_S)
+        self.socket = self.connection.connect()
+        self.connection.send("PUT", f"/v1/lock/{lock}?wait={wait}")
         self.answer = None
 
     def token(self):
         """Waits until the lock is held."""
-        self.answer = self.connection.getresponse()
+        self.answer = self.connection.stream()
         assert self.answer.status == 200, self.answer.read()
         return int(self.answer.readline())
 
     def close(self):
-        try:
-            self.connection.sock.shutdown(socket.SHUT_RDWR)
-        except (AttributeError, OSError):
-            pass  # The peer closed first.
+        with contextlib.suppress(OSError):  # The peer closed first.
+            self.socket.shutdown(socket.SHUT_RDWR)
         self.connection.close()
 
 
 class QueuedLocks(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(3).start()
+        # The locks of connections survive only an election that ends within their lease.
+        cls.cluster = Cluster(3, QUICK_ELECTIONS).start()
         cls.addClassCleanup(cls.cluster.close)
 
     def client(self, member, lock):

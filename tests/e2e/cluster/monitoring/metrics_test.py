@@ -10,12 +10,11 @@ import socket
 import subprocess
 import time
 import unittest
-import urllib.error
-import urllib.request
 
 from cluster import Cluster
+from http_client import request
 from server_process import ServerProcess, free_port
-from waiting import eventually
+from waiting import eventually, eventually_equal
 
 SEMAPHORE = 0xE0F69A2BAA414DE0
 # What promtool objects to in an idle server's output, all of which Consul has too.
@@ -29,12 +28,7 @@ CONSULS_NAMES = {
 
 
 def ask(port, path="/metrics", method="GET"):
-    request = urllib.request.Request(f"http://127.0.0.1:{port}{path}", method=method)
-    try:
-        with urllib.request.urlopen(request, timeout=60) as answer:
-            return answer.status, answer.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
+    return request(f"127.0.0.1:{port}", method, path)
 
 
 def samples(text):
@@ -58,18 +52,19 @@ class MetricsTest(unittest.TestCase):
         return self.server.start()
 
     def scrape(self):
-        return samples(ask(self.port)[1])
+        return samples(ask(self.port).text())
 
     def expect(self, wanted):
         """Waits until the listener shows these values; None stands for no series."""
-        deadline = time.monotonic() + 60
-        while True:
+        shown = {}
+
+        def read():
+            nonlocal shown
             shown = self.scrape()
-            found = {series: shown.get(series) for series in wanted}
-            if found == wanted or time.monotonic() > deadline:
-                self.assertEqual(found, wanted)
-                return shown
-            time.sleep(0.1)
+            return {series: shown.get(series) for series in wanted}
+
+        eventually_equal(read, wanted)
+        return shown
 
     def put(self, target, body=None):
         answer = self.server.put(target, body)
@@ -83,22 +78,24 @@ class MetricsTest(unittest.TestCase):
         self.addCleanup(server.close)
         server.start(wait=False)
         eventually(lambda: "protocol=metrics" in server.log()
-                   and ask(self.port, "/v1/agent/ready")[0] == 200, "not ready")
+                   and ask(self.port, "/v1/agent/ready").status == 200, "not ready")
         self.assertEqual(server.get("/metrics").status, 403)
-        self.assertEqual(self.scrape()["consul_server_isLeader"], 1)
-        self.assertEqual(ask(self.port, "/v1/agent/live"), (200, "ok\n"))
-        self.assertIn("conclave_node_info", ask(self.port, "/")[1])
+        self.expect({"consul_server_isLeader": 1})
+        live = ask(self.port, "/v1/agent/live")
+        self.assertEqual((live.status, live.text()), (200, "ok\n"))
+        self.assertEqual(ask(self.port, "/").headers["Location"], "/metrics")
+        self.assertIn("conclave_node_info", ask(self.port).text())
         for path in ("/v1/kv/a", "/v1/status/leader", "/v1/agent/self", "/v1/agent/metrics",
                      "/ui/"):
-            self.assertEqual(ask(self.port, path + "?token=root")[0], 404, path)
-        self.assertEqual(ask(self.port, "/v1/agent/leave?token=root", "PUT")[0], 404)
+            self.assertEqual(ask(self.port, path + "?token=root").status, 404, path)
+        self.assertEqual(ask(self.port, "/v1/agent/leave?token=root", "PUT").status, 404)
 
     def test_the_listener_answers_a_host_that_has_used_up_its_api_connections(self):
         server = self.serve({"limits": {"http_max_conns_per_client": 40}})
         with contextlib.ExitStack() as held:
             for _ in range(45):
                 held.enter_context(socket.create_connection(("127.0.0.1", server.http_port)))
-            self.assertEqual(ask(self.port)[0], 200)
+            self.assertEqual(ask(self.port).status, 200)
 
     def test_promtool_objects_only_to_consuls_names(self):
         server = self.serve()
@@ -107,7 +104,7 @@ class MetricsTest(unittest.TestCase):
         self.put("/v1/queue/gr%C3%BC%C3%9Fe", "x")
         self.expect({'conclave_queue_tasks{name="grüße",state="ready"}': 1,
                      r'conclave_service_instances{name="a\"b\\c",status="passing"}': 1})
-        text = ask(self.port)[1]
+        text = ask(self.port).text()
         self.assertIn("# TYPE consul_kvs_apply_seconds histogram\n", text)
         self.assertNotIn("consul_txn_apply", text)
         self.assertIn("\nconsul_txn_apply_count 0\n", server.get("/metrics").text())
@@ -215,7 +212,7 @@ class MetricsTest(unittest.TestCase):
         server = self.serve({"telemetry": {"filter_default": False, "metrics_prefix": "eu",
                                            "prefix_filter": ["+eu.raft.peers", "eu.dns"]}})
         self.assertIn('the rule "eu.dns" is ignored', server.log())
-        for text in (ask(self.port, "/metrics?unfiltered")[1], server.get("/metrics").text()):
+        for text in (ask(self.port, "/metrics?unfiltered").text(), server.get("/metrics").text()):
             names = {series.split("{")[0] for series in samples(text)}
             self.assertEqual({name for name in names if not name.startswith("process_")}
                              - {"conclave_problem"}, {"eu_raft_peers", "conclave_node_info"})
@@ -251,11 +248,11 @@ class MetricsTest(unittest.TestCase):
                        rf'role="{role}"}} 1$'
                 ports = [node.ports["metrics"], node.http_port]
                 ports += [etcd_port] if node is cluster.members[0] else []
-                ids |= {re.search(info, ask(port)[1])[1] for port in ports}
+                ids |= {re.search(info, ask(port).text())[1] for port in ports}
             return ids
 
         def total(series):
-            return sum(samples(ask(node.ports["metrics"])[1]).get(series, 0)
+            return sum(samples(ask(node.ports["metrics"]).text()).get(series, 0)
                        for node in cluster.members)
 
         with cluster:

@@ -1,13 +1,13 @@
 """Servers are restarted one after the other under load, as for an upgrade: nothing is lost, and
 some server always answers."""
 
-import http.client
 import signal
 import threading
 import time
 import unittest
 
 from cluster import Cluster
+from http_client import Connection
 from server_process import ServerProcess
 from waiting import eventually
 
@@ -87,23 +87,22 @@ class StoppingServer(unittest.TestCase):
     def test_its_own_clients_are_answered_or_refused_and_not_cut_off(self):
         endings = []
 
-        def ask(port):
-            connection = http.client.HTTPConnection("127.0.0.1", port, timeout=30)
+        def ask(address):
+            connection = Connection(address)
             try:
                 connection.connect()
             except OSError:
                 return endings.append("refused")
             try:
-                connection.request("PUT", "/v1/kv/last", "x")
-                endings.append(connection.getresponse().status)
-            except (OSError, http.client.HTTPException):
+                endings.append(connection.request("PUT", "/v1/kv/last", "x").status)
+            except OSError:
                 endings.append("cut off")
             finally:
                 connection.close()
         with ServerProcess() as server:
             clients = []
             while endings.count("refused") < 20:
-                clients.append(threading.Thread(target=ask, args=(server.http_port,)))
+                clients.append(threading.Thread(target=ask, args=(server.address,)))
                 clients[-1].start()
                 time.sleep(0.005)
                 if len(clients) == 50:

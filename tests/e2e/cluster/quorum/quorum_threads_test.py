@@ -2,7 +2,6 @@
 configurations are reloaded, snapshots saved and restored, and servers stopped. Mainly for
 ThreadSanitizer (scripts/tsan), but it also finds servers that crash."""
 
-import http.client
 import itertools
 import signal
 import threading
@@ -29,7 +28,7 @@ class Activity(threading.Thread):
             try:
                 self.last = self.act(self.members[number % len(self.members)], number)
                 self.done += self.last.status == 200
-            except (OSError, ValueError, http.client.HTTPException) as error:
+            except (OSError, ValueError) as error:
                 self.last = error   # The server is stopping or has stopped.
 
 
@@ -94,8 +93,7 @@ class Threads(unittest.TestCase):
         self.do_everything(front_threads=0)
 
     def do_everything(self, front_threads):
-        performance = {"raft_multiplier": 5, "front_threads": front_threads}
-        with Cluster(3, config={"performance": performance}) as cluster:
+        with Cluster(3, config={"performance": {"front_threads": front_threads}}) as cluster:
             activities = [Activity(act.__name__, act, cluster.members) for act in (
                 write, write, read, read, wait_for_change, transact, renew_a_session, register,
                 look, look, save_and_restore, reload)]
