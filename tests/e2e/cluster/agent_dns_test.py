@@ -15,7 +15,7 @@ from dns_test import register
 from dns_tools import dig, drill
 from waiting import eventually
 
-FAST = {"performance": {"raft_multiplier": 1, "node_lease_ttl": "6s", "rebalance_interval": "600s"}}
+FAST = {"performance": {"node_lease_ttl": "6s", "rebalance_interval": "600s"}}
 
 
 class NamesOfAnAgent(dns_test.Names):

@@ -1,15 +1,14 @@
 """Three servers and five agents, each on its own host, which can be cut off from the network."""
 
 import concurrent.futures
+import re
 import time
 import unittest
 
+from cluster import QUICK_ELECTIONS
 from dns_tools import dig
 from hosts import HostCluster, enter_own_network
 from waiting import eventually
-
-# The usual leases: 13 s.
-CONFIG = {"performance": {"raft_multiplier": 1}}
 
 
 def instances(node):
@@ -17,14 +16,21 @@ def instances(node):
             for entry in node.get("/v1/health/service/web", timeout=15).json()}
 
 
+def merged_queries(agent):
+    text = agent.get("/metrics").text()
+    return float(re.search(r"(?m)^consul_client_blocking_shared (\S+)$", text)[1])
+
+
 def addresses(node):
     """The addresses of the instances that the node's DNS returns."""
     return dig(node.ports["dns"], "web.service.consul", "A", "+tcp", server=node.ip).addresses()
 
 
-class Hosts(unittest.TestCase):
+class HostsTest(unittest.TestCase):
+    config = None  # The usual leases: 13 s.
+
     def setUp(self):
-        self.cluster = HostCluster(3, config=CONFIG)
+        self.cluster = HostCluster(3, config=self.config)
         self.addCleanup(self.cluster.close)
         self.cluster.start()
         self.agents = [self.cluster.add_agent(f"agent-{n}") for n in range(5)]
@@ -41,6 +47,8 @@ class Hosts(unittest.TestCase):
     def everybody_passes(self, node):
         return instances(node) == {agent.node: {"passing"} for agent in self.agents}
 
+
+class Hosts(HostsTest):
     def test_found_from_everywhere(self):
         for node in (*self.cluster.members, *self.agents):
             self.eventually(lambda: self.everybody_passes(node), f"{node.node} misses some")
@@ -54,8 +62,8 @@ class Hosts(unittest.TestCase):
     def test_a_host_that_is_cut_off_turns_critical_and_comes_back(self):
         victim, witness = self.agents[:2]
         self.eventually(lambda: self.everybody_passes(witness), "not registered")
-        victim.cut_off()
         cut = time.monotonic()
+        victim.cut_off()
         self.eventually(lambda: "critical" in instances(witness)[victim.node], "not critical")
         took = time.monotonic() - cut
         print(f"critical after {took:.1f} s")
@@ -93,6 +101,11 @@ class Hosts(unittest.TestCase):
         eventually(lambda: self.everybody_passes(witness), "it is not put right", self.cluster,
                    deadline_s=180)
 
+
+class ServerCutOff(HostsTest):
+    # The server may be the leader, whose successor must come within rpc_hold_timeout and a lease.
+    config = QUICK_ELECTIONS
+
     def test_a_blocked_client_does_not_see_its_server_cut_off(self):
         agent, writer = self.agents[:2]
         self.cluster.write("watched", "one", writer)
@@ -100,7 +113,9 @@ class Hosts(unittest.TestCase):
         with concurrent.futures.ThreadPoolExecutor() as clients:
             target = f"/v1/kv/watched?index={index}&wait=2m"
             waiting = [clients.submit(agent.get, target, timeout=150) for _ in range(5)]
-            time.sleep(0.5)
+            self.eventually(lambda: merged_queries(agent) >= 4, "the clients do not wait")
+            self.eventually(lambda: any(one.parked_queries() for one in self.cluster.members),
+                            "their query is at no server")
             used = agent.server()
             victim = next(one for one in self.cluster.members if one.rpc_address == used)
             victim.cut_off()

@@ -5,16 +5,16 @@ import json
 import pathlib
 import re
 import signal
-import socket
 import threading
 import time
 import unittest
 
-from cluster import Cluster
+from cluster import QUICK_ELECTIONS, Cluster
 from dns_tools import dig
+from http_client import Connection
 from waiting import eventually
 
-FAST = {"performance": {"raft_multiplier": 1, "node_lease_ttl": "6s", "rebalance_interval": "2s"}}
+FAST = {"performance": {"node_lease_ttl": "6s", "rebalance_interval": "2s"}}
 WEB = {"ID": "web-1", "Name": "web", "Port": 80, "Check": {"TTL": "10m"}}
 
 
@@ -38,7 +38,11 @@ def member_status(node, name):
                  if member["Name"] == name), None)
 
 
-class Agents(unittest.TestCase):
+def metric(node, name):
+    return float(re.search(rf"(?m)^{name} (\S+)$", node.get("/metrics").text())[1])
+
+
+class AgentsTest(unittest.TestCase):
     config = FAST
 
     def setUp(self):
@@ -64,6 +68,8 @@ class Agents(unittest.TestCase):
         answer = agent.put("/v1/agent/service/register", body or WEB)
         self.assertEqual(answer.status, 200, answer.text())
 
+
+class Agents(AgentsTest):
     def test_what_an_agent_answers_by_itself_and_what_by_a_server(self):
         agent = self.first
         for node in (agent, self.servers[0]):
@@ -137,8 +143,8 @@ class Agents(unittest.TestCase):
         self.first.put("/v1/agent/check/pass/service:web-1")
         self.eventually(lambda: health(self.second) == {"agent-1": ["passing", "passing"]}, "?")
         before = self.servers[0].get("/v1/health/service/web").json()
-        self.first.kill()
         died = time.monotonic()
+        self.first.kill()
         self.eventually(lambda: serf_health(self.second, "agent-1") == "critical",
                         "it does not turn critical")
         took = time.monotonic() - died
@@ -232,34 +238,6 @@ class Agents(unittest.TestCase):
         self.eventually(lambda: serf_health(self.servers[0], "agent-1") == "passing",
                         "it may not come back")
 
-    def test_a_blocked_client_does_not_see_its_agent_move(self):
-        self.cluster.write("watched", "one")
-        index = self.first.get("/v1/kv/watched").index()
-        answers = []
-
-        def watch():
-            answers.append(self.first.get(f"/v1/kv/watched?index={index}&wait=120s", timeout=150))
-
-        waiting = [threading.Thread(target=watch) for _ in range(5)]
-        for thread in waiting:
-            thread.start()
-        time.sleep(0.5)
-        used = self.first.server()
-        victim = next(one for one in self.servers if one.rpc_address == used)
-        victim.kill()
-        self.eventually(lambda: self.first.server() != used, "it does not move")
-        self.cluster.write("watched", "two", self.second)
-        for thread in waiting:
-            thread.join(60)
-        self.assertEqual([answer.status for answer in answers], [200] * 5)
-        self.assertEqual({answer.json()[0]["Value"] for answer in answers}, {"dHdv"})
-        # No node was declared dead meanwhile, and a server that comes back gets its share.
-        for name in ("agent-1", "agent-2"):
-            self.assertEqual(serf_health(self.second, name), "passing")
-        victim.start(wait=False)
-        self.eventually(lambda: used in (self.first.server(), self.second.server()),
-                        "nobody uses the server that came back")
-
     def test_the_same_blocking_queries_are_one_at_the_servers_for_each_token(self):
         for number in range(5):
             self.cluster.write(f"shared/{number}", "x")
@@ -270,23 +248,21 @@ class Agents(unittest.TestCase):
 
         for tokens in (1, 2):
             before = waiting_at_servers()
-            sockets = []
+            merged = metric(self.first, "consul_client_blocking_shared")
+            clients = []
             for number in range(50):
                 target = f"/v1/kv/shared/{number % 5}?index={index}&wait=5m"
-                token = f"X-Consul-Token: token-{number // 5 % tokens}"
-                opened = socket.create_connection(("127.0.0.1", self.first.http_port))
-                opened.sendall(f"GET {target} HTTP/1.1\r\nHost: a\r\n{token}\r\n\r\n".encode())
-                sockets.append(opened)
+                client = Connection(self.first.address, token=f"token-{number // 5 % tokens}")
+                client.send("GET", target)
+                clients.append(client)
             wanted = 5 * tokens
+            self.eventually(lambda: metric(self.first, "consul_client_blocking_shared") - merged
+                            >= len(clients) - wanted, "the agent does not merge the other queries")
             self.eventually(lambda: waiting_at_servers() - before == wanted,
                             f"not {wanted} queries at the servers")
-            time.sleep(0.5)
-            self.assertEqual(waiting_at_servers() - before, wanted)
-            shown = re.search(r"(?m)^consul_client_blocking_upstream (\S+)$",
-                              self.first.get("/metrics").text())
-            self.assertEqual(float(shown[1]), wanted)
-            for opened in sockets:
-                opened.close()
+            self.assertEqual(metric(self.first, "consul_client_blocking_upstream"), wanted)
+            for client in clients:
+                client.close()
             self.eventually(lambda: waiting_at_servers() == before, "they stay")
 
     def test_servers_restarted_one_after_another_raise_no_alarm(self):
@@ -382,6 +358,42 @@ class Agents(unittest.TestCase):
         joined = self.servers[1].run("join", fourth.join_address)
         self.assertEqual(joined.returncode, 0, joined.stderr)
         self.eventually(lambda: member_status(self.servers[0], "agent-4") == 1, "not a member")
+
+
+class KilledServer(AgentsTest):
+    # The server may be the leader, whose successor must come within rpc_hold_timeout.
+    config = {"performance": FAST["performance"] | QUICK_ELECTIONS["performance"]}  # noqa: RUF012
+
+    def test_a_blocked_client_does_not_see_its_agent_move(self):
+        self.cluster.write("watched", "one")
+        index = self.first.get("/v1/kv/watched").index()
+        answers = []
+
+        def watch():
+            answers.append(self.first.get(f"/v1/kv/watched?index={index}&wait=120s", timeout=150))
+
+        waiting = [threading.Thread(target=watch) for _ in range(5)]
+        for thread in waiting:
+            thread.start()
+        self.eventually(lambda: metric(self.first, "consul_client_blocking_shared") >= 4,
+                        "the clients do not wait")
+        self.eventually(lambda: any(server.parked_queries() for server in self.servers),
+                        "their query is at no server")
+        used = self.first.server()
+        victim = next(one for one in self.servers if one.rpc_address == used)
+        victim.kill()
+        self.eventually(lambda: self.first.server() != used, "it does not move")
+        self.cluster.write("watched", "two", self.second)
+        for thread in waiting:
+            thread.join(60)
+        self.assertEqual([answer.status for answer in answers], [200] * 5)
+        self.assertEqual({answer.json()[0]["Value"] for answer in answers}, {"dHdv"})
+        # No node was declared dead meanwhile, and a server that comes back gets its share.
+        for name in ("agent-1", "agent-2"):
+            self.assertEqual(serf_health(self.second, name), "passing")
+        victim.start(wait=False)
+        self.eventually(lambda: used in (self.first.server(), self.second.server()),
+                        "nobody uses the server that came back")
 
 
 class ReplacedServers(unittest.TestCase):

@@ -7,6 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
+from cluster import QUICK_ELECTIONS
 from hosts import HostCluster, enter_own_network
 from server_process import ServerProcess
 from waiting import eventually
@@ -14,7 +15,7 @@ from waiting import eventually
 
 class LeaderCutOff(unittest.TestCase):
     def test_in_flight_follower_writes_are_applied_by_the_next_leader(self):
-        cluster = HostCluster(3)
+        cluster = HostCluster(3, QUICK_ELECTIONS)  # A write waits only for rpc_hold_timeout.
         self.addCleanup(cluster.close)
         cluster.start()
         leader, followers = cluster.leader(), cluster.followers()
@@ -33,7 +34,7 @@ class LeaderCutOff(unittest.TestCase):
 
 class AgentOfAServerWithoutQuorum(unittest.TestCase):
     def test_writes_move_to_servers_that_have_a_leader(self):
-        cluster = HostCluster(3)
+        cluster = HostCluster(3, QUICK_ELECTIONS)  # A write waits only for rpc_hold_timeout.
         self.addCleanup(cluster.close)
         cluster.start()
         agent = cluster.add_agent("agent")

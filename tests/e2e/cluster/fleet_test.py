@@ -36,7 +36,7 @@ class SmallFleet(unittest.TestCase):
             self.assertEqual(len(fleet.change()), WATCHERS)
 
     def test_an_agent_that_dies_is_an_alarm(self):
-        config = {**SERVER_CONFIG, "performance": {"raft_multiplier": 1, "node_lease_ttl": "5s"}}
+        config = {**SERVER_CONFIG, "performance": {"node_lease_ttl": "5s"}}
         with (Cluster(1, config=config) as cluster, Fleet(PROGRAM, cluster, 2, 1) as fleet):
             fleet.link()
             alarms = Alarms(cluster)

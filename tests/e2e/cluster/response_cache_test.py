@@ -108,8 +108,7 @@ class Clients:
 
 class ResponseCache(unittest.TestCase):
     def test_no_response_is_staler_than_its_consistency_mode_allows(self):
-        performance = {"raft_multiplier": 5, "front_threads": 2}
-        with Cluster(3, config={"performance": performance}) as cluster:
+        with Cluster(3, config={"performance": {"front_threads": 2}}) as cluster:
             clients = Clients(cluster.members)
             for thread in clients.threads:
                 thread.start()

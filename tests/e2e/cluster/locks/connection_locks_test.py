@@ -7,6 +7,7 @@ import subprocess
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+from cluster import QUICK_ELECTIONS
 from hosts import HostCluster, enter_own_network
 from lock_client import LockClient
 from waiting import eventually
@@ -14,7 +15,9 @@ from waiting import eventually
 
 class ThreeServersAndAnAgent(unittest.TestCase):
     def setUp(self):
-        self.cluster = self.enterContext(HostCluster(3, {"leave_on_terminate": False}))
+        # The locks of connections survive only an election that ends within their lease.
+        config = {**QUICK_ELECTIONS, "leave_on_terminate": False}
+        self.cluster = self.enterContext(HostCluster(3, config))
         self.agent = self.cluster.add_agent("agent").start().wait_until_listed()
         self.threads = self.enterContext(ThreadPoolExecutor())
 

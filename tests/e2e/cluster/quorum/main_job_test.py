@@ -12,7 +12,7 @@ from etcd_client import Etcd, EtcdCluster, gateway
 from waiting import eventually
 from zookeeper_client import ZooKeeperCluster, connect
 
-CONFIG = {"performance": {"raft_multiplier": 5, "node_lease_ttl": "5m"}}
+CONFIG = {"performance": {"node_lease_ttl": "5m"}}
 PASSING = "/v1/health/service/web?passing"
 BACKUP = "/v1/operator/backup"
 

@@ -4,7 +4,7 @@ applied twice. scripts/bench failover does this for longer and reports figures."
 import os
 import unittest
 
-from cluster import Cluster
+from cluster import QUICK_ELECTIONS, Cluster
 from failover import Failover
 
 PROGRAM = os.environ["CONCLAVE_FAILOVER_LOAD"]
@@ -12,7 +12,7 @@ PROGRAM = os.environ["CONCLAVE_FAILOVER_LOAD"]
 
 class KillLeaders(unittest.TestCase):
     def test_no_write_is_lost_or_made_twice(self):
-        with Cluster(3) as cluster:
+        with Cluster(3, QUICK_ELECTIONS) as cluster:
             run = Failover(cluster, PROGRAM, seconds=20, connections=24).run()
             print(run.summary())
             self.assertGreaterEqual(len(run.kills), 2)

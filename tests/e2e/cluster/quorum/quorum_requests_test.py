@@ -2,6 +2,7 @@
 queries, which survive a change of leader without missing a change."""
 
 import threading
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -31,6 +32,7 @@ class AnyServer(unittest.TestCase):
 
     def test_stale_reads_say_how_old_they_may_be(self):
         leader = self.cluster.leader()
+        began = time.monotonic()
         self.cluster.write("stale", "x")
         for member in self.cluster.members:
             self.cluster.wait_for_index(member, "stale", "x")
@@ -40,8 +42,8 @@ class AnyServer(unittest.TestCase):
             if member is leader:
                 self.assertEqual(age, 0)
             else:
-                # They are in contact with every heartbeat; a busy machine may be late.
-                self.assertLess(age, 5000)
+                # The follower has heard of the write. It counts the age in whole ticks of Raft.
+                self.assertLess(age, (time.monotonic() - began + 1) * 1000)
 
     def test_check_and_set_through_followers_has_one_winner(self):
         self.cluster.write("won", "0")
@@ -97,8 +99,7 @@ class AnyServer(unittest.TestCase):
 
 class FrontThreads(unittest.TestCase):
     def test_followers_forward_from_several_threads_at_once(self):
-        performance = {"raft_multiplier": 1, "front_threads": 2}
-        with Cluster(3, config={"performance": performance}) as cluster:
+        with Cluster(3, config={"performance": {"front_threads": 2}}) as cluster:
             followers = cluster.followers()
 
             def ask(number):

@@ -4,7 +4,7 @@ leader, and a lock that passes from one holder to the next once."""
 import time
 import unittest
 
-from cluster import Cluster
+from cluster import QUICK_ELECTIONS, Cluster
 from waiting import eventually
 
 TTL_S = 3
@@ -25,7 +25,8 @@ def is_there(member, session):
 
 class Sessions(unittest.TestCase):
     def setUp(self):
-        self.cluster = Cluster(3, config=CONFIG).start()
+        # An election that lasts as long as the TTL would hide a session that ends early.
+        self.cluster = Cluster(3, config={**CONFIG, **QUICK_ELECTIONS}).start()
         self.addCleanup(self.cluster.close)
 
     def test_renewed_through_a_follower_it_outlives_its_time(self):
@@ -48,9 +49,7 @@ class Sessions(unittest.TestCase):
         self.assertEqual(follower.put(f"/v1/kv/held?acquire={session}", "x").text(), "true")
         leader.kill()
         self.cluster.wait_for_leader()
-        while is_there(follower, session):
-            self.assertLess(time.monotonic() - renewed, 60, "it never ends")
-            time.sleep(0.05)
+        eventually(lambda: not is_there(follower, session), "it never ends", self.cluster)
         # It lives for at least twice its TTL after the last renewal.
         self.assertGreaterEqual(time.monotonic() - renewed, 2 * TTL_S)
         self.assertNotIn("Session", follower.get("/v1/kv/held").json()[0])
