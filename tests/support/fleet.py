@@ -1,9 +1,12 @@
 """Many agents in a few processes (bench_fleet) with a cluster of real servers; tells whether the
 servers ever declared one of them dead."""
 
+import contextlib
 import json
 import subprocess
 import time
+
+from waiting import eventually
 
 ANSWER_DEADLINE_S = 600
 # An agent may have a connection to each server, and a process may be limited to 20,000 files.
@@ -48,8 +51,9 @@ class Fleet:
     def ask(self, commands):
         """Sends each process its command, and returns their answers; raises if one is too late."""
         for process, command in commands.items():
-            process.stdin.write(command + "\n")
-            process.stdin.flush()
+            with contextlib.suppress(BrokenPipeError):  # The read below reports the end.
+                process.stdin.write(command + "\n")
+                process.stdin.flush()
         answers = []
         for process, command in commands.items():
             line = process.stdout.readline()
@@ -102,13 +106,14 @@ class Fleet:
 
     def wait_until_listed(self):
         """Waits until every agent has a server and has reported everything; returns the seconds."""
-        began = time.monotonic()
-        while time.monotonic() < began + ANSWER_DEADLINE_S:
+        def are_listed():
             now = self.count()
-            if now["listed"] == self.agents and now["unsynced"] == 0:
-                return time.monotonic() - began
-            time.sleep(0.1)
-        raise AssertionError(f"agents are without a server: {now}\n{self.cluster.logs()}")
+            return now["listed"] == self.agents and now["unsynced"] == 0
+
+        began = time.monotonic()
+        eventually(are_listed, lambda: f"agents are without a server: {self.count()}", self.cluster,
+                   ANSWER_DEADLINE_S)
+        return time.monotonic() - began
 
 
 class Alarms:

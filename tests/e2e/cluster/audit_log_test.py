@@ -73,15 +73,8 @@ class AuditLog(unittest.TestCase):
     def serve(self, config):
         server = ServerProcess(config).start(wait=False)
         self.addCleanup(server.close)
-        eventually(lambda: self.manages(server))
+        eventually(lambda: server.get("/v1/acl/token/self", **by(MANAGER)).status == 200)
         return server
-
-    @staticmethod
-    def manages(server):
-        try:
-            return server.get("/v1/acl/token/self", **by(MANAGER)).status == 200
-        except OSError:
-            return False
 
     def only_line(self, server, method, endpoint):
         eventually(lambda: lines_of(server, method, endpoint))

@@ -42,10 +42,7 @@ class ConfigWatches(unittest.TestCase):
         (self.directory / "watches.json").write_text(json.dumps({"watches": watches}))
 
     def wait(self, holds):
-        try:
-            eventually(holds)
-        except AssertionError as late:
-            raise AssertionError(f"{late}\n{self.server.log()[-6000:]}") from late
+        eventually(holds, nodes=self.server)
 
     def path(self, name):
         return self.directory / name

@@ -11,12 +11,11 @@ import socket
 import subprocess
 import tempfile
 import threading
-import time
 import unittest
 import unittest.mock
 
 from server_process import ServerProcess, free_port
-from waiting import eventually
+from waiting import eventually, eventually_equal
 
 
 class Reload(unittest.TestCase):
@@ -33,24 +32,18 @@ class Reload(unittest.TestCase):
     def services(self):
         return sorted(self.server.get("/v1/agent/services").json())
 
-    def eventually(self, expected):
-        deadline = time.monotonic() + 30
-        while self.services() != expected and time.monotonic() < deadline:
-            time.sleep(0.02)
-        self.assertEqual(self.services(), expected)
-
     def test_definitions_come_and_go_and_statuses_stay(self):
         self.assertEqual(self.services(), ["web"])
         self.server.put("/v1/agent/check/pass/service:web")
         self.write("db.json", {"services": [{"name": "db"}, {"name": "cache"}]})
         self.server.signal(signal.SIGHUP)
-        self.eventually(["cache", "db", "web"])
+        eventually_equal(self.services, ["cache", "db", "web"])
         checks = self.server.get("/v1/agent/checks").json()
         self.assertEqual(checks["service:web"]["Status"], "passing")
         (self.directory / "db.json").unlink()
         done = self.server.run("reload")
         self.assertEqual((done.returncode, done.stdout), (0, "Configuration reload triggered\n"))
-        self.eventually(["web"])
+        eventually_equal(self.services, ["web"])
 
     def test_headers_limits_and_writers_follow(self):
         self.assertNotIn("X-Shop", self.server.get("/v1/status/leader").headers)

@@ -9,6 +9,7 @@ import threading
 import unittest
 
 from server_process import ServerProcess
+from waiting import eventually
 
 
 class Signals(unittest.TestCase):
@@ -38,8 +39,9 @@ class Signals(unittest.TestCase):
         server = ServerProcess().start()
         self.addCleanup(server.close)
         self.assertEqual(server.put("/v1/agent/leave").status, 200)
-        while "Requesting shutdown" not in server.log() and server.process.poll() is None:
-            pass  # A pause would miss the shutdown, which takes milliseconds.
+        # A pause would miss the shutdown, which takes milliseconds.
+        eventually(lambda: "Requesting shutdown" in server.log()
+                   or server.process.poll() is not None, "it does not shut down", server, pause_s=0)
         server.process.send_signal(signal.SIGTERM)
         server.wait()
         self.assertIn("shutdown complete", server.log())

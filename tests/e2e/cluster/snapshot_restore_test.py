@@ -6,11 +6,11 @@ import json
 import os
 import pathlib
 import threading
-import time
 import unittest
 
 from server_process import ServerProcess
 from snapshot_archives import archive_of, archive_with_sums, files_of
+from waiting import eventually
 
 REVISION_STEP = 2**40
 
@@ -64,13 +64,13 @@ class SaveAndRestore(unittest.TestCase):
         before = self.server.get("/v1/kv/many/0").index()
         woken = []
         waiter = threading.Thread(target=lambda: woken.append(
-            self.server.get(f"/v1/kv/many/0?index={before}&wait=60s")))
+            self.server.get(f"/v1/kv/many/0?index={before}&wait=10m", timeout=180)))
         waiter.start()
-        time.sleep(0.5)
+        eventually(self.server.parked_queries, "the query does not wait")
         restored = self.server.run("snapshot", "restore", self.file)
         self.assertEqual((restored.returncode, restored.stdout), (0, "Restored snapshot\n"),
                          restored.stderr)
-        waiter.join(30)
+        waiter.join()
         self.assertGreaterEqual(woken[0].index(), REVISION_STEP)
         self.assertEqual(base64.b64decode(woken[0].json()[0]["Value"]), b"x" * 3000)
         self.assertEqual(self.value("many/1"), b"x" * 3000)

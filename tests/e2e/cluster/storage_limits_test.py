@@ -8,6 +8,7 @@ import time
 import unittest
 
 from server_process import ServerProcess
+from waiting import eventually, eventually_equal
 
 VALUE = os.urandom(64 * 1024)
 
@@ -23,26 +24,18 @@ class StorageLimits(unittest.TestCase):
 
     def refuses_or_ends_well(self, server):
         """The server refuses writes, or stops: it depends on where the full disk shows first."""
-        deadline = time.monotonic() + 60
-        while server.process.poll() is None:
-            self.assertLess(time.monotonic(), deadline, server.log()[-2000:])
-            try:
-                if "space" in server.put("/v1/kv/more", VALUE).text():
-                    server.kill()
-                    return
-            except OSError:
-                time.sleep(0.05)
+        eventually(lambda: server.process.poll() is not None
+                   or "space" in server.put("/v1/kv/more", VALUE).text(),
+                   "it neither refuses nor stops", server, pause_s=0.01)
+        if server.process.poll() is None:
+            server.kill()
+            return
         self.assertEqual(server.wait(), 1, server.log()[-2000:])
         self.assertIn("No space left on device", server.log())
 
     def recovers_after_deleting(self, server):
         self.assertEqual(server.delete("/v1/kv/fill/?recurse").status, 200)
-        deadline = time.monotonic() + 60
-        while time.monotonic() < deadline:
-            if server.put("/v1/kv/again", "x").status == 200:
-                return
-            time.sleep(0.1)
-        self.fail("writes are still refused:\n" + server.put("/v1/kv/again", "x").text())
+        eventually_equal(lambda: server.put("/v1/kv/again", "x").text(), "true", server)
 
     def test_a_quota(self):
         config = {"storage": {"quota_bytes": 64 << 20}, "log_level": "info"}

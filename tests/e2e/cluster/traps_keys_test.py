@@ -177,7 +177,8 @@ class TrapsKeys(unittest.TestCase):
             if longest < limit:
                 break
         self.assertLess(longest, limit)
-        self.assertLess(self.timed("/v1/kv/t13?index=0&wait=60s")[1], 30)
+        # A server that waited for index 0 would outlast the client's timeout.
+        self.assertEqual(self.server.get("/v1/kv/t13?index=0&wait=10m").status, 200)
 
     def test_trap_14_who_waits_for_a_missing_key_sleeps_through_other_writes(self):
         index = self.server.get("/v1/kv/t14").index()

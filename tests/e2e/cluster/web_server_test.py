@@ -6,10 +6,10 @@ import os
 import subprocess
 import sys
 import threading
-import time
 import unittest
 
 from server_process import ServerProcess, binary, free_port
+from waiting import eventually, eventually_equal
 
 # Wrappers in Perl, bash and Python may leave SIGCHLD ignored for the programs they start.
 WRAPPER = [sys.executable, "-c", "import os, signal, sys\n"
@@ -62,12 +62,6 @@ class Watcher(threading.Thread):
 
 
 class Health(unittest.TestCase):
-    def eventually(self, condition, message):
-        deadline = time.monotonic() + 60
-        while not condition() and time.monotonic() < deadline:
-            time.sleep(0.02)
-        self.assertTrue(condition(), message() if callable(message) else message)
-
     def test_a_web_server_comes_goes_and_comes_back(self):
         web = WebServer()
         web.start()
@@ -82,7 +76,7 @@ class Health(unittest.TestCase):
                 return [e["Service"]["Port"] for e in
                         server.get("/v1/health/service/web?passing").json()]
 
-            self.eventually(lambda: passing() == [web.port], "never passing")
+            eventually_equal(passing, [web.port], server)
             watcher = Watcher(server)
             watcher.start()
 
@@ -94,11 +88,11 @@ class Health(unittest.TestCase):
             self.assertEqual(watcher.seen, [])
 
             web.stop()
-            self.eventually(lambda: len(watcher.seen) == 1, lambda: str(watcher.seen))
+            eventually(lambda: len(watcher.seen) == 1, lambda: str(watcher.seen))
             web.start()
-            self.eventually(lambda: len(watcher.seen) == 2, lambda: str(watcher.seen))
+            eventually(lambda: len(watcher.seen) == 2, lambda: str(watcher.seen))
             server.put("/v1/agent/service/deregister/web")
-            self.eventually(lambda: len(watcher.seen) == 3, lambda: str(watcher.seen))
+            eventually(lambda: len(watcher.seen) == 3, lambda: str(watcher.seen))
 
             watcher.ending = True
             self.assertEqual([ports for _, ports in watcher.seen], [[], [web.port], []])
@@ -120,8 +114,8 @@ class Health(unittest.TestCase):
                 check = server.get("/v1/agent/checks").json()[name]
                 return check["Status"] if check["Output"] == "ran\n" else "not run yet"
 
-            self.eventually(lambda: status("true") == "passing", lambda: status("true"))
-            self.eventually(lambda: status("false") == "warning", lambda: status("false"))
+            eventually_equal(lambda: status("true"), "passing", server)
+            eventually_equal(lambda: status("false"), "warning", server)
             locked = subprocess.run(
                 [*WRAPPER, binary(), "lock", "-child-exit-code", "a", "exit 3"],
                 env={**os.environ, "CONSUL_HTTP_ADDR": server.address}, check=False)

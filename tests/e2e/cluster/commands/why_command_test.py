@@ -127,10 +127,7 @@ class Why(unittest.TestCase):
             output = self.conclave("why " + arguments)
             return bool(re.search(pattern, output))
         output = ""
-        try:
-            eventually(is_named, pattern)
-        except AssertionError:
-            self.fail(f"why {arguments} does not match {pattern!r}:\n{output}")
+        eventually(is_named, lambda: f"why {arguments} does not match {pattern!r}:\n{output}")
 
     def test_each_state_is_named(self) -> None:
         self.server = ServerProcess({

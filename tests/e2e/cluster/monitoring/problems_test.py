@@ -34,10 +34,7 @@ class ProblemsTest(unittest.TestCase):
             found.clear()
             found.update(problems(node, token))
             return set(found) == set(names)
-        try:
-            eventually(holds, "other problems")
-        except AssertionError:
-            self.fail(f"expected {names}, found {json.dumps(found, indent=1)}")
+        eventually(holds, lambda: f"expected {names}, found {json.dumps(found, indent=1)}")
         return found
 
     def put(self, node, target, body=None, token=""):

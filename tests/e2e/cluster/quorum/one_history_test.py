@@ -3,7 +3,6 @@
 import json
 import shutil
 import tempfile
-import time
 import unittest
 from collections.abc import Callable
 
@@ -146,10 +145,8 @@ class OneHistory(unittest.TestCase):
         second.stop()
         second.arguments = joining(first)
         process = second.start(wait=False).process
-        deadline = time.monotonic() + 60
-        while "shutdown complete" not in process.output():
-            self.assertLess(time.monotonic(), deadline, "it does not give way")
-            time.sleep(0.002)
+        eventually(lambda: "shutdown complete" in process.output(), "it does not give way",
+                   self.cluster, pause_s=0.002)
         process.stop()
         self.assertFalse(process.was_stuck)
 
