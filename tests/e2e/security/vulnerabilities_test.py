@@ -44,6 +44,12 @@ def routes(server, *methods):
                 yield method, target + ENDING.get(target, "")
 
 
+def get_redirected(server, target, **options):
+    """The server redirects a path that is not canonical. Returns the answer at the new path."""
+    answer = server.get(target, **options)
+    return server.get(answer.headers["Location"], **options) if answer.status == 301 else answer
+
+
 class ClosedToAll(unittest.TestCase):
     """Tests that share one default-deny server."""
 
@@ -64,7 +70,8 @@ class ClosedToAll(unittest.TestCase):
             answer = self.server.get(f"/v1/kv/{path}?raw", token=reader)
             self.assertIn(answer.status, (403, 404), path)
         for path in ("//v1/kv/secret/a", "/v1/%6bv/secret/a", "/v1/status/../kv/secret/a"):
-            self.assertIn(self.server.get(f"{path}?raw", token=reader).status, (403, 404), path)
+            answer = get_redirected(self.server, f"{path}?raw", token=reader)
+            self.assertIn(answer.status, (403, 404), path)
         for name, value in (("X-Forwarded-For", "127.0.0.1"), ("X-Conclave-Forwarded", "1"),
                             ("X-Conclave-Node", "test-node"), ("X-Conclave-Node-Id", "1"),
                             ("X-HTTP-Method-Override", "PUT"), ("X-Original-URL", "/v1/kv/open/a")):
@@ -169,7 +176,7 @@ class Alone(unittest.TestCase):
         with ServerProcess({"http_config": {"block_endpoints": ["/v1/catalog"]}}) as server:
             for path in ("/v1/catalog/nodes", "/v1//catalog/nodes", "/v1/%63atalog/nodes",
                          "/v1/./catalog/nodes", "/v1/status/../catalog/nodes"):
-                self.assertEqual(server.get(path).text(),
+                self.assertEqual(get_redirected(server, path).text(),
                                  "Endpoint is blocked by agent configuration", path)
 
     # CVE-2020-12758, CVE-2022-24687, CVE-2023-0845
