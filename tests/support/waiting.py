@@ -13,7 +13,6 @@ from typing import Any, Protocol, TypeVar
 
 # About ten times the usual duration of a change: a busy machine is no failure.
 DEADLINE_S = 60
-FIRST_PAUSE_S = 0.01
 LONGEST_PAUSE_S = 0.1
 
 T = TypeVar("T")
@@ -34,9 +33,10 @@ def eventually(condition: Callable[[], T], complaint: str | Callable[[], str] = 
 
     An OSError counts as false, because a node may be starting. Other exceptions end the wait. The
     last call begins after the deadline, so a test that was itself stalled does not fail. The
-    failure shows the complaint and the logs of `nodes`. The pauses grow up to `pause_s`.
+    failure shows the complaint and the logs of `nodes`. The pauses between the calls grow from a
+    tenth of `pause_s` to all of it.
     """
-    deadline, pause = time.monotonic() + deadline_s, FIRST_PAUSE_S
+    deadline, pause = time.monotonic() + deadline_s, pause_s / 10
     while True:
         is_last, error = time.monotonic() >= deadline, None
         try:
@@ -48,7 +48,7 @@ def eventually(condition: Callable[[], T], complaint: str | Callable[[], str] = 
             text = complaint() if callable(complaint) else complaint
             logs = "" if nodes is None else f"\n{nodes.logs()}"
             raise NotInTime(f"{text} after {deadline_s} s{logs}") from error
-        time.sleep(min(pause, pause_s))
+        time.sleep(pause)
         pause = min(pause * 1.25, pause_s)
 
 

@@ -7,6 +7,7 @@ import joined_names
 import layers
 import references
 import seam
+import shared_support
 import stray
 import text_rules
 from tree import Tree
@@ -76,6 +77,15 @@ class Repository(unittest.TestCase):
 
     def test_every_test_folder_belongs_to_a_library(self):
         self.expect_none(stray.test_folders(self.tree))
+
+    def test_tests_share_one_http_client(self):
+        self.expect_none(shared_support.own_http_clients(self.tree))
+
+    def test_tests_share_one_way_to_wait(self):
+        self.expect_none(shared_support.own_waits(self.tree))
+
+    def test_tests_draw_no_untried_seed(self):
+        self.expect_none(shared_support.unseeded_random_numbers(self.tree))
 
     def test_lines_fit_100_columns(self):
         self.expect_none(text_rules.columns(self.tree))

@@ -8,6 +8,7 @@ import unittest
 import joined_names
 import layers
 import references
+import shared_support
 import stray
 import text_rules
 from tree import Tree, code_of
@@ -47,6 +48,26 @@ class Rules(unittest.TestCase):
         self.assertEqual(len(problems), len(parts), problems)
         for problem, part in zip(problems, parts):
             self.assertIn(part, problem)
+
+
+class SharedSupport(Rules):
+    def test_only_the_shared_client_imports_an_http_library(self):
+        tree = self.tree(files={"tests/a.py": "import urllib.request",
+                                "tests/b.py": "import urllib.parse",
+                                "tests/support/http_client.py": "import http.client"})
+        self.expect(shared_support.own_http_clients(tree), "tests/a.py")
+
+    def test_a_loop_that_only_waits_is_named_and_a_workload_is_not(self):
+        tree = self.tree(files={
+            "tests/a.py": "while not done():\n time.sleep(1)",
+            "tests/b.py": "for _ in range(9):\n if done():\n  break\n time.sleep(1)",
+            "tests/c.py": "while not done():\n write()\n time.sleep(1)"})
+        self.expect(shared_support.own_waits(tree), "tests/a.py:1", "tests/b.py:1")
+
+    def test_random_numbers_need_a_seed(self):
+        tree = self.tree(files={"tests/a.py": "random.choice(x)", "tests/b.py": "random.Random()",
+                                "tests/c.py": "random.Random(7); self.random.choice(x)"})
+        self.expect(shared_support.unseeded_random_numbers(tree), "tests/a.py", "tests/b.py")
 
 
 class JoinedNames(Rules):

@@ -1,7 +1,7 @@
 """Two processes fight for one lock while they and the server are killed with kill -9.
 
 Their journal must show one holder at a time and rising fencing tokens. The fight lasts 20 seconds;
-CONCLAVE_LOCK_FIGHT_SECONDS=60 makes it longer, CONCLAVE_LOCK_FIGHT_SEED chooses other kills.
+CONCLAVE_LOCK_FIGHT_SECONDS=60 makes it longer, CONCLAVE_SEED chooses other kills.
 """
 
 import os
@@ -12,10 +12,10 @@ import tempfile
 import time
 import unittest
 
+from seeded import SEED
 from server_process import ServerProcess
 
 SECONDS = float(os.environ.get("CONCLAVE_LOCK_FIGHT_SECONDS", "20"))
-SEED = int(os.environ.get("CONCLAVE_LOCK_FIGHT_SEED", "1"))
 CONTENDER = pathlib.Path(__file__).with_name("lock_contender.py")
 
 

@@ -4,7 +4,6 @@ token makes servers probe nothing else. CONCLAVE_SEED chooses other writes."""
 
 import http.server
 import json
-import os
 import pathlib
 import random
 import re
@@ -17,6 +16,7 @@ from typing import Any
 
 from cluster import Cluster
 from http_client import Answer, Body, request
+from seeded import SEED
 from server_process import ServerProcess
 from services_test import MANAGER, ON, Case, health, problems, register
 from waiting import eventually
@@ -167,8 +167,7 @@ class TwoOwners(Case):
         self.do_all_that_pay_can(nodes)
         before = self.view()
 
-        seed = int(os.environ.get("CONCLAVE_SEED", "1"))
-        draw, accepted = Collisions(seed, self.query), set()
+        draw, accepted = Collisions(SEED, self.query), set()
         with_body = [route for route in WRITES if draw.body(route[1])]
         for shop in tokens * 2:
             for at in nodes:
@@ -178,9 +177,9 @@ class TwoOwners(Case):
                 body = draw.body(path) or {"Name": draw.name()}
                 if at.request(method, target, body, shop).status == 200:
                     accepted.add(path)
-                    self.assertEqual(self.view(), before, (seed, at.node, target, body))
+                    self.assertEqual(self.view(), before, (SEED, at.node, target, body))
             self.do_all_that_pay_can(nodes)
-            self.assertEqual(self.view(), before, seed)
+            self.assertEqual(self.view(), before, SEED)
         self.assertLessEqual({"/v1/agent/service/register", "/v1/agent/check/register", "/v1/txn",
                               "/v1/catalog/register", "/v1/query"}, accepted)
 

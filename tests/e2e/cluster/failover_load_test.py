@@ -5,11 +5,12 @@ import base64
 import http.server
 import json
 import os
-import random
 import subprocess
 import threading
 import unittest
 import urllib.parse
+
+from seeded import dice
 
 PROGRAM = os.environ["CONCLAVE_FAILOVER_LOAD"]
 
@@ -57,7 +58,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def answer(self, body):
         store = self.server.store
-        if random.random() < store.drops:
+        if dice.random() < store.drops:
             self.close_connection = True
             return
         payload = b"" if body is None else body.encode()

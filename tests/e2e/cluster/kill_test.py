@@ -13,6 +13,7 @@ import random
 import threading
 import unittest
 
+from seeded import SEED
 from server_process import ServerProcess
 
 KILLS = int(os.environ.get("CONCLAVE_KILLS", "50"))
@@ -72,9 +73,8 @@ class Writer(threading.Thread):
 
 class Kill(unittest.TestCase):
     def test_acknowledged_writes_survive_kill_at_random_moments(self):
-        seed = int(os.environ.get("CONCLAVE_SEED", random.randrange(1 << 32)))
-        print(f"seed {seed} (CONCLAVE_SEED repeats the moments)", flush=True)
-        moments = random.Random(seed)
+        print(f"seed {SEED} (CONCLAVE_SEED repeats the moments)", flush=True)
+        moments = random.Random(SEED)
         server = ServerProcess(config={"log_level": "warn"}).start()
         self.addCleanup(server.close)
         writers = [Writer(server, f"w{n}") for n in range(WRITERS)]

@@ -15,6 +15,7 @@ import threading
 import unittest
 
 from cluster import Cluster
+from seeded import dice
 from server_process import ServerProcess
 from waiting import eventually
 
@@ -72,7 +73,7 @@ class Clients:
                     "Service": {"Service": f"s{number}",
                                 "Meta": {"version": str(version), "filling": "x" * 300}}}
             # Retry until acknowledged; the write is idempotent.
-            while not self.succeeds(random.choice(self.members), body):
+            while not self.succeeds(dice.choice(self.members), body):
                 if self.over.is_set():
                     return
             history.confirmed = version

@@ -15,6 +15,7 @@ import urllib.parse
 
 from cluster import QUICK_ELECTIONS, Cluster
 from http_client import Connection, as_os_error
+from seeded import dice
 from stream_kills import StreamKills
 from waiting import DEADLINE_S, eventually
 
@@ -91,7 +92,7 @@ class Stream(unittest.TestCase):
                       for n in numbers]
 
         def written():
-            member = random.choice(self.cluster.running())
+            member = dice.choice(self.cluster.running())
             answer = member.request("PUT", "/v1/txn", json.dumps(operations).encode(),
                                     headers, timeout=20)
             return answer.status == 200

@@ -1,6 +1,6 @@
 """Two datacenters of three servers under faults, while clients work across the link.
 
-CONCLAVE_FAULT_ROUNDS is how often each fault strikes, and CONCLAVE_FAULT_SEED their order. With
+CONCLAVE_FAULT_ROUNDS is how often each fault strikes, and CONCLAVE_SEED their order. With
 CONCLAVE_OLD_BINARY, a datacenter of that earlier release is also upgraded and linked.
 """
 
@@ -16,6 +16,7 @@ import unittest
 import uuid
 
 from datacenters import Datacenters
+from seeded import SEED, dice
 from waiting import eventually
 
 MANAGER = "0c9f6d0e-3a51-4b8c-9d27-5e1f8a4b7c63"
@@ -37,7 +38,7 @@ class Clients:
     def ask(self, method, target, body=None, token=MANAGER, headers=None):
         """Asks any server of dc2, and returns None if it fails."""
         with contextlib.suppress(OSError):
-            answer = random.choice(self.dc2.members).request(
+            answer = dice.choice(self.dc2.members).request(
                 method, target, body, {"X-Consul-Token": token, **(headers or {})})
             return answer if answer.status < 500 else None
         return None
@@ -182,7 +183,7 @@ class Faults(unittest.TestCase):
                   lambda: self.restore(self.dc1), lambda: self.restore(self.dc2)]
         rounds = int(os.environ.get("CONCLAVE_FAULT_ROUNDS", "1"))
         faults = faults * rounds + [lambda: self.cut("dc1", "dc2", both_ways=True)] * (rounds - 1)
-        random.Random(int(os.environ.get("CONCLAVE_FAULT_SEED", "1"))).shuffle(faults)
+        random.Random(SEED).shuffle(faults)
         for fault in faults:
             fault()
         eventually(lambda: self.dc2.keys("shared/") == self.dc1.keys("shared/"),

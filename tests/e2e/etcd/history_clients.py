@@ -4,11 +4,11 @@ import contextlib
 import dataclasses
 import itertools
 import queue
-import random
 import threading
 import time
 
 from etcd_client import ALL_KEYS, Etcd, EtcdError, prefix, put_op
+from seeded import dice
 from waiting import eventually
 
 REGISTERS = prefix("register/")
@@ -143,7 +143,7 @@ class Clients:
         return self._threads[-1]
 
     def present(self):
-        return random.choice([one for one in self.cluster.members if one not in self.absent])
+        return dice.choice([one for one in self.cluster.members if one not in self.absent])
 
     def call(self, member, method, timeout=60, allowed=(), **request):
         """Makes and records a call. Returns None if it failed."""
@@ -164,10 +164,10 @@ class Clients:
 
     def _write(self, member):
         known = {}
-        while self._goes_on_after(random.uniform(0, 0.2)):
-            first, second = (f"register/{number}" for number in random.sample(range(6), 2))
+        while self._goes_on_after(dice.uniform(0, 0.2)):
+            first, second = (f"register/{number}" for number in dice.sample(range(6), 2))
             value = str(next(self._numbers))
-            other = random.choice([put_op(second, value),
+            other = dice.choice([put_op(second, value),
                                    {"request_delete_range": {"key": second}}])
             read = {"request_range": REGISTERS}
             process = member.process
@@ -187,7 +187,7 @@ class Clients:
 
     def _local_revision(self, member):
         """The revision of a serializable read or of a new watch."""
-        if random.random() < 0.7:
+        if dice.random() < 0.7:
             response = self.call(member, "Range", serializable=True, **REGISTERS)
             return response and response["header"]["revision"]
         stream = self.etcds[member].stream("Watch")
@@ -201,11 +201,11 @@ class Clients:
             stream.close()
 
     def _read(self, member):
-        while self._goes_on_after(random.uniform(0, 0.3)):
-            self.call(member, "Range", count_only=True, serializable=random.random() < 0.5, **MANY)
+        while self._goes_on_after(dice.uniform(0, 0.3)):
+            self.call(member, "Range", count_only=True, serializable=dice.random() < 0.5, **MANY)
             now = self.call(member, "Range", **REGISTERS)
-            if now and random.random() < 0.3:
-                past = max(1, now["header"]["revision"] - random.randrange(40))
+            if now and dice.random() < 0.3:
+                past = max(1, now["header"]["revision"] - dice.randrange(40))
                 self.call(member, "Range", allowed=["OUT_OF_RANGE"], revision=past, **REGISTERS)
 
     def _responses(self, member, request, goes_on):
@@ -214,7 +214,7 @@ class Clients:
         stream.send(create_request=request)
         try:
             while goes_on():
-                if random.random() < 0.15:
+                if dice.random() < 0.15:
                     stream.send(progress_request={})
                 try:
                     response = stream.read(0.1)
@@ -255,7 +255,7 @@ class Clients:
         """Resumes as etcd's client does. Without a `home`, it moves on and lags now and then."""
         position = 1
         while not self._stopping.is_set():
-            end = time.monotonic() + (10**6 if home else random.random())
+            end = time.monotonic() + (10**6 if home else dice.random())
             request = {**keys, "start_revision": position + 1, "prev_kv": True,
                        "progress_notify": True}
             responses = []
@@ -271,7 +271,7 @@ class Clients:
                     position = max(position, response["header"]["revision"])
                 self.watched[home] = position
             if not home:
-                self._goes_on_after(random.choice([0, 0, 1]))
+                self._goes_on_after(dice.choice([0, 0, 1]))
 
     def _hold_leases(self):
         """Renews each lease for longer than its TTL, then abandons it."""
@@ -283,7 +283,7 @@ class Clients:
             lease = granted["ID"]
             self.history.renewals.append((lease, began, granted["header"]["revision"]))
             self.call(self.present(), "Put", 5, ["NOT_FOUND"], key=f"lease/{lease}", lease=lease)
-            for _ in range(random.choice([0, 8])):
+            for _ in range(dice.choice([0, 8])):
                 if self._stopping.wait(0.4):
                     return
                 began = time.monotonic()

@@ -8,7 +8,6 @@ import contextlib
 import copy
 import os
 import pathlib
-import random
 import re
 import signal
 import tempfile
@@ -19,6 +18,7 @@ from cluster import QUICK_ELECTIONS, SHORT_LOG
 from etcd_client import ALL_KEYS, EtcdCluster, gateway, put_op
 from history_checks import Checker
 from history_clients import MANY, REGISTERS, Clients
+from seeded import dice
 from waiting import eventually
 
 ROUNDS = int(os.environ.get("CONCLAVE_ETCD_ROUNDS", "0"))
@@ -89,7 +89,7 @@ class Histories(unittest.TestCase):
 
     def follower(self):
         leader = self.leader()
-        return random.choice([one for one in self.cluster.members if one is not leader])
+        return dice.choice([one for one in self.cluster.members if one is not leader])
 
     @contextlib.contextmanager
     def killed(self, member):
@@ -148,7 +148,7 @@ class Histories(unittest.TestCase):
             clients.insist("Txn", success=[put_op(f"many/{first + n}") for n in range(125)])
         self.revision()
         deleter = clients.spawn(lambda: clients.insist("DeleteRange", **MANY))
-        for _ in range(random.randrange(1, 4)):
+        for _ in range(dice.randrange(1, 4)):
             clients.call(clients.present(), "Range", count_only=True, serializable=True, **MANY)
         yield
         deleter.join()
@@ -247,9 +247,9 @@ class Histories(unittest.TestCase):
     @unittest.skipUnless(ROUNDS, "CONCLAVE_ETCD_ROUNDS is not set")
     def test_random_crossings(self):
         for _ in range(ROUNDS):
-            self.clients.compacts = random.random() < 0.7
-            away = random.choice([self.killed, self.paused])
-            is_behind, deletes, restores = (random.random() < 0.4 for _ in range(3))
+            self.clients.compacts = dice.random() < 0.7
+            away = dice.choice([self.killed, self.paused])
+            is_behind, deletes, restores = (dice.random() < 0.4 for _ in range(3))
             print(f"{away.__name__} {is_behind=} {deletes=} {restores=} {self.clients.compacts=}")
             backup = self.back_up() if restores else None
             with self.large_delete() if deletes else contextlib.nullcontext():

@@ -7,7 +7,6 @@ CONCLAVE_ZOOKEEPER_ROUNDS=20 adds that many random faults.
 import contextlib
 import copy
 import os
-import random
 import signal
 import time
 import unittest
@@ -17,6 +16,7 @@ from cluster import QUICK_ELECTIONS
 from history_checks import Checker, Entry
 from history_clients import FOLDERS, REGISTERS, Locker, Subscriber, Writer
 from hosts import HostCluster, enter_own_network
+from seeded import dice
 from waiting import eventually
 from zookeeper_client import (DEADLINE_S, Event, ZooKeeperError, code_of, connect,
                               open_zookeeper_port, wait_for_port)
@@ -175,11 +175,11 @@ class Histories(unittest.TestCase):
     def test_the_guarantees_hold_while_servers_are_killed_paused_and_cut_off(self):
         faults = [(self.killed, True), (self.cut_off, False), (self.paused, True),
                   (self.cut_off, True)]
-        faults += [(random.choice([self.killed, self.paused, self.cut_off]), random.random() < 0.6)
+        faults += [(dice.choice([self.killed, self.paused, self.cut_off]), dice.random() < 0.6)
                    for _ in range(ROUNDS)]
         for fault, hits_leader in faults:
             leader = self.cluster.wait_until_complete()
-            member = leader if hits_leader else random.choice(self.others(leader))
+            member = leader if hits_leader else dice.choice(self.others(leader))
             print(fault.__name__, "leader" if hits_leader else "follower", member.node, flush=True)
             self.suffer(fault, member)
         self.stop_clients()
