@@ -7,14 +7,15 @@
 #                  user namespace, and is skipped on a machine without namespaces. Other scripts
 #                  share the network of such a machine.
 #     OWN_NETWORK  The script creates its own namespaces, so it gets none.
+#   A script that imports tests/support/seeded.py also gets the label "seeded".
 #
 # conclave_add_test(NAME name LABEL label COMMAND program ... [NAMESPACE required] ...)
 #   Any other command.
 #
 # Both functions take these options:
-#     TIER 1               scripts/test runs the test; tests/README.md has the conditions. Without
-#                          this option, it is in the second tier, which .ci/run adds.
-#     SANITIZED            .ci/run runs this test of the second tier with sanitizers.
+#     TIER n               1: scripts/test runs the test; tests/README.md has the conditions.
+#                          2, the default: .ci/run adds it. 3: `scripts/test-full heavy` runs it.
+#     SANITIZED            `scripts/test-full heavy` runs the test with sanitizers.
 #     TIMEOUT s            The test counts as hung after this time. The default is 300.
 #     SLOTS n              The test takes at least n tenths of a core, because it cannot bear delay.
 #     ENVIRONMENT A=b ...  The test gets these variables.
@@ -22,22 +23,15 @@
 #     FETCH                The command first runs with --fetch on the machine's network, to download
 #                          and build what it needs.
 
+option(CONCLAVE_ALL_TIERS "Give ctest all tests, not only the first tier (tests/README.md)" OFF)
+
 set(times "${CMAKE_SOURCE_DIR}/tests/times.txt")
 file(READ "${times}" CONCLAVE_TEST_TIMES)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${times}")
 
-# Each commit tries a few seeds of its own, and every run of that commit tries the same ones.
-execute_process(COMMAND git rev-parse HEAD WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}"
-                OUTPUT_VARIABLE head ERROR_QUIET)
-set(CONCLAVE_COMMIT_SEED 1)
-if(head MATCHES "^[0-9a-f]+\n")
-  string(SUBSTRING "${head}" 0 7 head)
-  math(EXPR CONCLAVE_COMMIT_SEED "0x${head}")
-endif()
-message(STATUS "Seed of sim_commit_seeds and crash_commit_seed: ${CONCLAVE_COMMIT_SEED}")
-
 # Long tests start first, and each takes one of ctest's slots for every tenth of a core that it was
-# measured to use. A test that mostly waits still gets two, for its bursts.
+# measured to use. A test that mostly waits still gets two, for its bursts. The scripts give ctest
+# as many slots as the machine can serve (tests/support/runner/speed.py).
 function(conclave_schedule name slots_min)
   set(cpu 200)  # Tenths of a second, for a test that has not been measured yet.
   set(wall 1000)
@@ -57,11 +51,14 @@ function(conclave_schedule name slots_min)
 endfunction()
 
 function(conclave_add_test)
-  cmake_parse_arguments(ARG "FETCH;SANITIZED" "NAME;LABEL;TIER;TIMEOUT;SLOTS;NAMESPACE"
-                        "COMMAND;ENVIRONMENT;NEEDS"
+  cmake_parse_arguments(ARG "FETCH;SANITIZED" "NAME;TIER;TIMEOUT;SLOTS;NAMESPACE"
+                        "LABEL;COMMAND;ENVIRONMENT;NEEDS"
                         TIER 2 TIMEOUT 300 SLOTS 2 NAMESPACE none ${ARGN})
   if(ARG_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "${ARG_NAME}: unknown arguments: ${ARG_UNPARSED_ARGUMENTS}")
+  endif()
+  if(NOT ARG_TIER EQUAL 1 AND NOT CONCLAVE_ALL_TIERS)
+    return()
   endif()
   math(EXPR timeout "${ARG_TIMEOUT} * ${CONCLAVE_TIMEOUT_FACTOR}")
   if(ARG_TIER EQUAL 1)
@@ -89,7 +86,9 @@ function(conclave_add_test)
   endif()
   set_tests_properties(${ARG_NAME} PROPERTIES LABELS "${labels}" TIMEOUT ${limit}
     SKIP_RETURN_CODE 77 FIXTURES_REQUIRED "${fixtures}" ENVIRONMENT "${ARG_ENVIRONMENT}")
-  conclave_schedule(${ARG_NAME} ${ARG_SLOTS})
+  if(CONCLAVE_ALL_TIERS)  # Otherwise `ctest -j N` runs N tests, as usual.
+    conclave_schedule(${ARG_NAME} ${ARG_SLOTS})
+  endif()
 endfunction()
 
 function(conclave_process_test)
@@ -111,10 +110,14 @@ function(conclave_process_test)
     set(ARG_ARGS -v)
   endif()
   get_filename_component(script "${ARG_SCRIPT}" ABSOLUTE)
+  file(STRINGS "${script}" is_seeded REGEX "^from seeded import")
+  if(is_seeded)
+    list(APPEND ARG_LABEL seeded)
+  endif()
   conclave_add_test(${ARG_UNPARSED_ARGUMENTS} ${options} NAME ${ARG_NAME} LABEL ${ARG_LABEL}
     TIER ${ARG_TIER} TIMEOUT ${ARG_TIMEOUT} SLOTS ${ARG_SLOTS}
     COMMAND /usr/bin/python3 "${script}" ${ARG_ARGS}
     NEEDS conclave ${ARG_NEEDS}
-    ENVIRONMENT "CONCLAVE_BINARY=$<TARGET_FILE:conclave>"
+    ENVIRONMENT "CONCLAVE_BINARY=$<TARGET_FILE:conclave>" "CONCLAVE_CXX=${CMAKE_CXX_COMPILER}"
                 "PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/support" ${ARG_ENVIRONMENT})
 endfunction()

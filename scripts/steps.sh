@@ -5,7 +5,6 @@
 PROGRESS_INTERVAL_S=10
 COMPILER_MIB=1500
 TESTS_MIB_PER_CORE=1500
-SLOTS_PER_CORE=10  # As in cmake/Tests.cmake.
 
 # Ninja turns Ctrl-C into an ordinary failure, which a script would report or continue after.
 trap 'echo >&2; exit 130' INT
@@ -88,13 +87,63 @@ build() {  # preset [targets...]
   return 1
 }
 
-# Builds what the selected tests need, and then runs them.
-build_and_test() {  # preset [arguments of ctest...]
-  local cores targets
+# Builds what the selected tests need.
+build_tests() {  # preset [arguments of ctest...]
+  local targets
   build "$1" || return
   mapfile -t targets < <(ctest --preset "$@" --show-only=json-v1 |
     grep -oP '"target:\K[^"]+' | sort -u)
-  build "$1" "${targets[@]}" || return
-  cores=$(parallel_jobs "$TESTS_MIB_PER_CORE")
-  ctest --no-tests=error --no-label-summary -j "$((cores * SLOTS_PER_CORE))" --preset "$@"
+  build "$1" "${targets[@]}"
+}
+
+build_and_test() {  # preset [arguments of ctest...]
+  local slots
+  build_tests "$@" || return
+  slots=$(tests/support/runner/speed.py "$(parallel_jobs "$TESTS_MIB_PER_CORE")") || return
+  echo "Running tests with -j$slots; a test takes one slot for each tenth of a core."
+  ctest --no-tests=error --no-label-summary -j "$slots" --preset "$@"
+}
+
+# Starts the command in the background, with only the CPU and disk time that nothing else wants. Its
+# output and its result are dropped.
+in_idle_time() {  # command...
+  {
+    local self=$BASHPID
+    chrt --idle --pid 0 "$self" && ionice --class idle --pid "$self" && "$@"
+  } &>/dev/null &
+}
+
+# A run of steps: begin_steps, then `step` for each, then end_steps. A step is a command that runs
+# under `set -e`. If it fails, the run goes on.
+begin_steps() {  # folder of the logs
+  step_logs=$1 step_names=() step_results=() failed_steps=0
+  mkdir -p "$step_logs"
+}
+
+step() {  # name command...
+  local log=$step_logs/$1.log start=$SECONDS result=passed
+  printf '\n==== %s %s\n' "$(minutes_since 0)" "$1"
+  set +e  # Inside a condition, bash would ignore the step's `set -e`.
+  (set -e; "${@:2}") 2>&1 | tee "$log"
+  if [[ ${PIPESTATUS[0]} -ne 0 ]]; then
+    result="FAILED, see $log"
+    failed_steps=$((failed_steps + 1))
+  fi
+  set -e
+  step_names+=("$1")
+  step_results+=("$(printf '%-21s %7s  %s' "$1" "$(minutes_since "$start")" "$result")")
+}
+
+# Prints each step's time and result, and then ctest's summaries again. Fails if a step has.
+end_steps() {
+  local name
+  printf '\n==== %s summary\n' "$(minutes_since 0)"
+  printf '%s\n' "${step_results[@]}"
+  for name in "${step_names[@]}"; do
+    awk -v name="$name" '
+      /^==== .* summary$/ { exit }
+      /^[0-9]+% tests passed/ && !named++ { print "\n" name ":" }
+      /^[0-9]+% tests passed|^The following tests|^\t *[0-9]+ - / && named' "$step_logs/$name.log"
+  done
+  [[ $failed_steps -eq 0 ]]
 }

@@ -5,6 +5,7 @@ import subprocess
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+PASSED = ROOT / "scripts" / "linting" / "passed.txt"
 
 
 def run(*command: str | pathlib.Path, **options: Any) -> subprocess.CompletedProcess[str]:
@@ -19,6 +20,16 @@ def releases() -> dict[str, str]:
     """Returns the commit of each version. The latest one comes last."""
     lines = (ROOT / "scripts" / "releases.txt").read_text(encoding="utf-8").splitlines()
     return dict(line.split() for line in lines if not line.startswith("#"))
+
+
+def last_passed() -> str:
+    """Returns the latest commit that is known to pass the linters."""
+    return PASSED.read_text(encoding="utf-8").split()[-1]
+
+
+def record_passed() -> None:
+    comment = PASSED.read_text(encoding="utf-8").rsplit(maxsplit=1)[0]
+    PASSED.write_text(f"{comment}\n{git('rev-parse', 'HEAD')[0]}\n", encoding="utf-8")
 
 
 def has_commit(commit: str) -> bool:

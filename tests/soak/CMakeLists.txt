@@ -9,11 +9,16 @@ conclave_process_test(NAME soak_campaign SCRIPT campaign_test.py LABEL soak)
 conclave_process_test(NAME soak_rules SCRIPT rules_test.py LABEL soak OWN_NETWORK
                       NEEDS faulty_hardware)
 # A run keeps up to seven processes busy. If a part of it hangs, it ends by itself with all stacks.
-foreach(case secured_restore partitions restarts single_server mutants)
+function(conclave_soak_test case)
   conclave_process_test(NAME soak_${case} SCRIPT soak_test.py ARGS -v Soak.test_${case}
-                        LABEL soak TIMEOUT 1500 OWN_NETWORK)
-endforeach()
-set_property(TEST soak_restarts APPEND PROPERTY LABELS sanitized)
+                        LABEL soak TIMEOUT 1500 OWN_NETWORK ${ARGN})
+endfunction()
+conclave_soak_test(single_server)
 if(CONCLAVE_SANITIZE)  # With sanitizers, the nodes and their clients need both cores.
-  conclave_schedule(soak_restarts 20)
+  conclave_soak_test(restarts SANITIZED SLOTS 20)
+else()
+  conclave_soak_test(restarts SANITIZED)
 endif()
+conclave_soak_test(secured_restore TIER 3)
+conclave_soak_test(partitions TIER 3)
+conclave_soak_test(mutants TIER 3)

@@ -1,10 +1,12 @@
-"""What scripts/run and scripts/test share: progress, the number of jobs, and missing packages."""
+"""What the scripts share: progress, steps, the number of jobs, and missing packages."""
 
 import os
 import pathlib
 import subprocess
 import tempfile
 import unittest
+
+from runner import speed
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 GIB = 1 << 30
@@ -41,6 +43,23 @@ class Scripts(unittest.TestCase):
         self.assertRegex(line, r"^  \d+:\d\d building, step 3 of 9\n$")
         self.assertEqual(process.returncode, 7)
         self.assertEqual((self.folder / "log").read_text(), "[3/9] a.o\n")
+
+    def test_a_failed_step_ends_at_once_and_the_others_still_run(self):
+        script = """
+            broken() { echo '50% tests passed, 1 tests failed out of 2'; false; touch late; }
+            begin_steps logs; step one broken; step two touch ran; end_steps"""
+        done = subprocess.run(shell(script), cwd=self.folder, text=True, capture_output=True,
+                              check=False)
+        self.assertEqual(sorted(path.name for path in self.folder.iterdir()), ["logs", "ran"])
+        self.assertRegex(done.stdout, r"summary\none +\d+:\d\d  FAILED, see logs/one.log\n"
+                                      r"two +\d+:\d\d  passed\n\none:\n50% tests passed.*\n$")
+        self.assertEqual(done.returncode, 1)
+
+    def test_a_slow_or_busy_machine_runs_fewer_tests_at_once(self):
+        for shares, slots in (([1, 1], 20), ([2, 2], 20), ([0.5, 0.5], 10), ([1, 0.5], 15),
+                              ([1] * 8, 80), ([0.01], 5)):
+            rates = [share * speed.REFERENCE_ROUNDS_PER_S for share in shares]
+            self.assertEqual(speed.slots(rates), slots, shares)
 
     def test_scripts_test_refuses_arguments_that_ctest_would_ignore(self):
         for words in (["--sanitise"], ["unit_base_core"], ["-R"], ["-R", ""], ["-L", "-V"]):

@@ -17,8 +17,8 @@ conclave_process_test(NAME etcd_large_requests SCRIPT large_requests_test.py TIM
 conclave_process_test(NAME etcd_port SCRIPT port_test.py TIMEOUT 600)
 conclave_process_test(NAME etcd_port_threads SCRIPT port_test.py TIMEOUT 600
   ENVIRONMENT CONCLAVE_FRONT_THREADS=2)
-conclave_process_test(NAME etcd_history_threads SCRIPT history_test.py ARGS -v -k leaders_fail
-  TIMEOUT 600 ENVIRONMENT CONCLAVE_FRONT_THREADS=2)
+conclave_process_test(NAME etcd_history_main_loop SCRIPT history_test.py ARGS -v -k leaders_fail
+  TIMEOUT 600 ENVIRONMENT CONCLAVE_FRONT_THREADS=0)
 set(untimed --only kv/* --only txn/* --only watch/events --only watch/past --only gateway/kv)
 conclave_process_test(NAME etcd_recording_untimed SCRIPT recording/differential.py LABEL oracle
   TIER 1 ARGS ${untimed})

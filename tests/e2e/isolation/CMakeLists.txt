@@ -2,7 +2,7 @@
 conclave_process_test(NAME isolation_operator SCRIPT operator_test.py)
 conclave_process_test(NAME isolation_apply SCRIPT apply_test.py)
 conclave_process_test(NAME isolation_etcd SCRIPT etcd_test.py)
-conclave_process_test(NAME isolation_leaks SCRIPT leaks_test.py TIMEOUT 900)
+conclave_process_test(NAME isolation_leaks SCRIPT leaks_test.py TIER 3 TIMEOUT 900)
 conclave_process_test(NAME isolation_reads SCRIPT reads_test.py)
 conclave_process_test(NAME isolation_removals SCRIPT removals_test.py)
 conclave_process_test(NAME isolation_space SCRIPT space_test.py TIMEOUT 600)

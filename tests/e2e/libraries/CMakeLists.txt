@@ -4,7 +4,7 @@ conclave_process_test(NAME libraries_conformance SCRIPT conformance_test.py
   LABEL clients SLOTS 4 TIMEOUT 600)
 conclave_process_test(NAME libraries_mutants SCRIPT conformance_test.py
   ARGS -v -k breaks_one_rule
-  LABEL clients SLOTS 4 TIMEOUT 600)
+  LABEL clients TIER 3 SLOTS 4 TIMEOUT 600)
 conclave_process_test(NAME libraries_options SCRIPT options_test.py LABEL clients TIMEOUT 600)
 conclave_process_test(NAME libraries_python SCRIPT python_library_test.py LABEL clients)
 conclave_process_test(NAME libraries_guide SCRIPT library_guide_test.py LABEL clients TIMEOUT 600)

@@ -1,7 +1,7 @@
 # The ZooKeeper port of real processes.
 # The recorded sessions last 4 s, so a server that gets no CPU for a third of that closes them.
 conclave_process_test(NAME zookeeper_recording SCRIPT recording/differential.py LABEL oracle
-  TIMEOUT 600 SLOTS 20)
+  TIER 3 TIMEOUT 600 SLOTS 20)
 conclave_process_test(NAME zookeeper_history SCRIPT history_test.py OWN_NETWORK TIMEOUT 600)
 conclave_process_test(NAME zookeeper_port SCRIPT port_test.py TIMEOUT 600)
 conclave_process_test(NAME zookeeper_security SCRIPT security_test.py TIMEOUT 600)

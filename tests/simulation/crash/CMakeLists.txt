@@ -5,10 +5,7 @@ conclave_test(NAME crash_explorer LABEL crash
 # The first tier cuts the power at fewer points than crash_images, and has no mutants.
 set_property(TEST crash_explorer PROPERTY ENVIRONMENT GTEST_FILTER=-*stay_good*:*notices*
              CONCLAVE_CRASH_IMAGES=200)
-conclave_add_test(NAME crash_images LABEL crash TIMEOUT 600
+conclave_add_test(NAME crash_images LABEL crash TIER 3 TIMEOUT 600
   NEEDS crash_explorer COMMAND $<TARGET_FILE:crash_explorer> --gtest_filter=-*stay_good*)
-conclave_add_test(NAME crash_seeds LABEL crash TIMEOUT 600
+conclave_add_test(NAME crash_seeds LABEL crash TIER 3 TIMEOUT 600
   NEEDS crash_explorer COMMAND $<TARGET_FILE:crash_explorer> --gtest_filter=*stay_good*)
-conclave_add_test(NAME crash_commit_seed LABEL crash SANITIZED NEEDS crash_explorer
-  COMMAND $<TARGET_FILE:crash_explorer> --gtest_filter=*power_cut_anywhere
-  ENVIRONMENT CONCLAVE_CRASH_SEED=${CONCLAVE_COMMIT_SEED} CONCLAVE_CRASH_IMAGES=200)

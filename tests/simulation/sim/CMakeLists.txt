@@ -27,11 +27,9 @@ target_link_options(sim PRIVATE -Wl,--allow-multiple-definition)
 set_property(TEST sim PROPERTY ENVIRONMENT SIM_SEEDS=4 SIM_MOVES=6 SIM_SICKNESS=3
              SIM_FORGETTING=3
              GTEST_FILTER=*whatever*:*same_seed*:*wherever*:*sick*:*forgets*:Split.*-*Mutants*)
-conclave_add_test(NAME sim_seeds LABEL sim SANITIZED TIMEOUT 1800 NEEDS sim
+conclave_add_test(NAME sim_regressions LABEL sim TIMEOUT 600 NEEDS sim
+  COMMAND $<TARGET_FILE:sim> --gtest_filter=*once_found*:*befalls_all*:*heals*-*Mutants*)
+conclave_add_test(NAME sim_seeds LABEL sim TIER 3 SANITIZED TIMEOUT 1800 NEEDS sim
   COMMAND $<TARGET_FILE:sim> --gtest_filter=-*Mutants*)
-conclave_add_test(NAME sim_mutants LABEL sim SANITIZED TIMEOUT 600 NEEDS sim
+conclave_add_test(NAME sim_mutants LABEL sim TIER 3 SANITIZED TIMEOUT 600 NEEDS sim
   COMMAND $<TARGET_FILE:sim> --gtest_filter=*Mutants*)
-# Four consecutive seeds include the clients of every protocol.
-conclave_add_test(NAME sim_commit_seeds LABEL sim SANITIZED NEEDS sim
-  COMMAND $<TARGET_FILE:sim> --gtest_filter=Simulation.holds_whatever_happens
-  ENVIRONMENT SIM_FIRST=${CONCLAVE_COMMIT_SEED} SIM_SEEDS=4)

@@ -121,7 +121,7 @@ def main():
     parser.add_argument("--name", required=True)
     parser.add_argument("--timeout", type=int, required=True, help="in seconds")
     parser.add_argument("--namespace", choices=["none", "preferred", "required"], default="none")
-    parser.add_argument("--tier", type=int, choices=[1, 2], default=2)
+    parser.add_argument("--tier", type=int, choices=[1, 2, 3], default=2)
     parser.add_argument("--times", type=pathlib.Path, help="the file for the CPU and wall time")
     parser.add_argument("--fetch", action="store_true")
     parser.add_argument("command", nargs="+")

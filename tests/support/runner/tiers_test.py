@@ -1,4 +1,4 @@
-"""No test drops out of all tiers. .ci/run runs every entry of ctest, so every test script needs an
+"""No test drops out of all tiers. Every entry of ctest is in a tier, so every test script needs an
 entry, and where entries select cases, every case needs one."""
 
 import collections

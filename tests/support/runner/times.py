@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Records the CPU and wall time of tests. As a program, it copies the latest ones of a build into
-tests/times.txt, by which cmake/Tests.cmake schedules them:
+tests/times.txt, by which cmake/Tests.cmake schedules them. That is needed once per release:
 
     tests/support/runner/times.py build/trial
 """
@@ -9,8 +9,10 @@ import os
 import pathlib
 import sys
 
+import speed
+
 TABLE = pathlib.Path(__file__).resolve().parents[2] / "times.txt"
-HEADING = "# test, CPU seconds, wall seconds. tests/support/runner/times.py writes this file.\n"
+HEADING = "# test, CPU and wall seconds on a 2 GHz Xeon, from tests/support/runner/times.py\n"
 
 
 def now():
@@ -30,7 +32,10 @@ def read_table():
 
 
 def update_table(build):
-    rows = read_table() | {path.name: path.read_text() for path in (build / "times").iterdir()}
+    rows, factor = read_table(), speed.core_speed()
+    for path in (build / "times").iterdir():
+        cpu, wall = map(float, path.read_text().split())
+        rows[path.name] = f"{cpu * factor:.1f} {max(wall + cpu * (factor - 1), 0.1):.1f}"
     TABLE.write_text(HEADING + "".join(f"{name} {rows[name]}\n" for name in sorted(rows)))
 
 
