@@ -1,14 +1,15 @@
 cmake_minimum_required(VERSION 3.25)
-project(conclave VERSION 0.6.0 LANGUAGES CXX C
+include(cmake/ChooseCompiler.cmake)
+project(conclave VERSION 0.6.0 LANGUAGES CXX
         DESCRIPTION "Service discovery and distributed locks: a Consul-compatible daemon")
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_SOURCE_DIR}/cmake")
+option(BUILD_TESTING "Build the tests" ON)
 include(Compiler)
 include(Profile)
 include(Dependencies)
 include(Targets)
 
-enable_testing()
 # Installing takes what is there, and builds nothing: packages need one program of many.
 set(CMAKE_SKIP_INSTALL_ALL_DEPENDENCY ON)
 
@@ -36,8 +37,11 @@ foreach(folder
     agent/xds daemon/ports/dns daemon/server
     cli/agent/sockaddr cli/agent/discover cli/agent/config cli/peer_files cli/commands
     cli/offline cli/convert cli/wrapper cli/agent/process cli/setup
-    packaging tests)
-  if(EXISTS "${CMAKE_SOURCE_DIR}/${folder}/CMakeLists.txt")
-    add_subdirectory(${folder})
-  endif()
+    packaging)
+  add_subdirectory(${folder})
 endforeach()
+
+if(BUILD_TESTING)
+  enable_testing()
+  add_subdirectory(tests)
+endif()

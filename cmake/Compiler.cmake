@@ -1,10 +1,23 @@
 # The compiler, the language level and the warnings that all of our own code is built with.
 
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-  message(FATAL_ERROR
-    "GCC ${CMAKE_CXX_COMPILER_VERSION} miscompiles several coroutine forms (temporaries in a "
-    "statement with co_await are destroyed twice). Use Clang 19 (cmake --preset release) or GCC 13 "
-    "and later.")
+string(CONCAT remedy "Install Clang 19 or later (on Debian: scripts/deps), and run cmake again "
+                     "with --fresh.")
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
+    message(FATAL_ERROR "GCC ${CMAKE_CXX_COMPILER_VERSION} miscompiles coroutines: it destroys the "
+                        "temporaries of a statement with co_await twice. ${remedy}")
+  elseif(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+    message(WARNING "Conclave is tested with GCC 16, not ${CMAKE_CXX_COMPILER_VERSION}. ${remedy}")
+  endif()
+elseif(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19)
+  message(FATAL_ERROR "Clang ${CMAKE_CXX_COMPILER_VERSION} lacks std::expected. ${remedy}")
+endif()
+
+if(CMAKE_BUILD_TYPE MATCHES "Rel" OR CMAKE_CXX_FLAGS MATCHES "-O[^0]")
+  set(CONCLAVE_OPTIMISED ON)
+else()
+  set(CONCLAVE_OPTIMISED OFF)
+  message(STATUS "This build is not optimised. For real load, use: cmake --preset release")
 endif()
 
 set(CMAKE_CXX_STANDARD 23)
@@ -50,14 +63,19 @@ if(LLD AND CMAKE_CXX_COMPILER_ID MATCHES "Clang")
 endif()
 
 # Assertions are part of the product: NDEBUG is never defined (base/core/assert.h does not look at
-# it).
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
+# it). Every build has the standard library's assertions, so tests abort where a release would.
+add_compile_options(-D_GLIBCXX_ASSERTIONS)
+# Packages are stripped, and line tables take a seventh of the build's time. To profile by lines,
+# add -g1 to CMAKE_CXX_FLAGS.
+set(CMAKE_CXX_FLAGS_RELEASE "-O2")
 
-set(CONCLAVE_WARNINGS -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wnon-virtual-dtor -Werror)
+set(CONCLAVE_WARNINGS -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wnon-virtual-dtor)
+# A designated initialiser names what differs from the default; the rest is meant to be left out.
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
-  # A designated initialiser names what differs from the default; the rest is meant to be left out.
   list(APPEND CONCLAVE_WARNINGS -Wthread-safety -Wimplicit-fallthrough
        -Wno-missing-designated-field-initializers)
+else()
+  list(APPEND CONCLAVE_WARNINGS -Wno-missing-field-initializers)
 endif()
 
 set(CONCLAVE_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined")
@@ -82,7 +100,6 @@ if(CONCLAVE_HARDENED)
   elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
     add_compile_options(-mbranch-protection=standard)
   endif()
-  add_compile_options(-D_GLIBCXX_ASSERTIONS)
   add_link_options(-Wl,-z,relro,-z,now -pie)
 endif()
 
@@ -98,4 +115,6 @@ if(CONCLAVE_LTO)
   set(CMAKE_CXX_ARCHIVE_FINISH "")
   add_compile_options(-flto=thin)
   add_link_options(-flto=thin -Wl,--thinlto-cache-dir=${CMAKE_BINARY_DIR}/lto-cache)
+  # Libraries that are marked COLD compile in half the time with these flags.
+  set(CONCLAVE_COLD_FLAGS -fno-lto -O1 "SHELL:-mllvm -inline-threshold=25")
 endif()

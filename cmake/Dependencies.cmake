@@ -11,7 +11,6 @@ find_package(fmt REQUIRED CONFIG)
 find_package(spdlog REQUIRED CONFIG)
 find_package(CLI11 REQUIRED CONFIG)
 find_package(prometheus-cpp REQUIRED CONFIG)
-find_package(GTest REQUIRED CONFIG)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
@@ -30,5 +29,9 @@ find_path(PROTOZERO_INCLUDE protozero/pbf_reader.hpp REQUIRED)
 find_library(JEMALLOC jemalloc REQUIRED)
 # Time zones, for the calendar periods of `once`.
 find_library(CCTZ cctz REQUIRED)
-# The judge of our DNS messages, in tests only.
-pkg_check_modules(LDNS REQUIRED IMPORTED_TARGET ldns)
+
+if(BUILD_TESTING)
+  find_package(GTest REQUIRED CONFIG)
+  # An independent parser for our DNS messages.
+  pkg_check_modules(LDNS REQUIRED IMPORTED_TARGET ldns)
+endif()

@@ -31,4 +31,6 @@ function(conclave_join target)
   endforeach()
   # A file-local name in one source would otherwise trigger shadow warnings in the next.
   target_compile_options(${target} PRIVATE -Wno-shadow)
+  # GCC takes an included source for a header, and would warn of its file-local types.
+  target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 endfunction()

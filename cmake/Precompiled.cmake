@@ -4,7 +4,12 @@
 # By default CMake makes them system headers, in which the compiler reports no warning.
 set(CMAKE_PCH_PROLOGUE "")
 
-option(CONCLAVE_PCH_CODEGEN "Compile the functions of precompiled headers once (Clang, -O0)" OFF)
+# Without inlining, Clang can compile the functions of a precompiled header once for all its users.
+if(CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND NOT CONCLAVE_OPTIMISED)
+  set(CONCLAVE_PCH_CODEGEN ON)
+else()
+  set(CONCLAVE_PCH_CODEGEN OFF)
+endif()
 
 # Adds the target `maker`, which precompiles cmake/precompiled/<kind>.h.
 function(conclave_add_precompiled maker kind extra_flags)
@@ -13,7 +18,10 @@ function(conclave_add_precompiled maker kind extra_flags)
   add_library(${maker} STATIC "${empty}")
   target_include_directories(${maker} PRIVATE "${CMAKE_SOURCE_DIR}")
   target_compile_options(${maker} PRIVATE ${CONCLAVE_WARNINGS} -Wno-shadow ${extra_flags})
-  target_link_libraries(${maker} PUBLIC asio fmt::fmt $<$<STREQUAL:${kind},test>:GTest::gtest>)
+  target_link_libraries(${maker} PUBLIC asio fmt::fmt)
+  if(kind STREQUAL "test")
+    target_link_libraries(${maker} PUBLIC GTest::gtest)
+  endif()
   target_precompile_headers(${maker} PRIVATE <cmake/precompiled/${kind}.h>)
 
   # The result contains the paths of this checkout, so ccache must neither store nor hash it. It

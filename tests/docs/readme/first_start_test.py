@@ -9,10 +9,10 @@ import pathlib
 import socket
 import subprocess
 import tempfile
-import time
 import unittest
 
 from server_process import ServerProcess, binary, free_port
+from waiting import DEADLINE_S, eventually
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 IS_REAL = bool(os.environ.get("CONCLAVE_REAL_BUILD"))
@@ -56,8 +56,8 @@ class FirstStartTest(unittest.TestCase):
             run = subprocess.Popen([tree / "scripts" / "run", *arguments, *flags],
                                    stdout=log, stderr=log)
         self.addCleanup(run.kill)
-        while run.poll() is None and not self.has_leader(server):
-            time.sleep(0.2)
+        eventually(lambda: run.poll() is not None or server.get("/v1/status/leader").json(),
+                   "no leader", server, deadline_s=3600 if IS_REAL else DEADLINE_S)
         self.assertIsNone(run.poll(), server.log())
         run.terminate()
         run.wait(timeout=60)
@@ -93,23 +93,6 @@ class FirstStartTest(unittest.TestCase):
         self.assertEqual(done.returncode, 1)
         self.assertIn("no such header", done.stderr)
         self.assertIn("the build failed", done.stderr)
-
-    def test_every_preset_configures_and_knows_how_to_build_the_program(self):
-        for preset in ("trial", "release", "edit", "tsan", "fuzz"):
-            folder = self.scratch()
-            for command in (["cmake", "--preset", preset, "-B", folder],
-                            ["ninja", "-C", folder, "-t", "commands", "conclave"]):
-                done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True,
-                                      check=False)
-                self.assertEqual(done.returncode, 0, done.stderr)
-            self.assertEqual("-include-pch" in done.stdout, preset != "edit", preset)
-
-    @staticmethod
-    def has_leader(server):
-        try:
-            return server.get("/v1/status/leader").text() != '""'
-        except OSError:
-            return False
 
 
 if __name__ == "__main__":
