@@ -72,6 +72,13 @@ set(CPACK_DEBIAN_CONCLAVE_DESCRIPTION
     "Service discovery with health checks, a key/value store, sessions and locks
 Compatible with Consul's HTTP API and command line, and replicated with Raft.
 No service runs until you run 'conclave cluster init' or 'conclave cluster join'.")
+set(CPACK_DEBIAN_PACKAGE_VERSION ${PROJECT_VERSION})
+if(NOT CONCLAVE_OPTIMISED)
+  # A version with a tilde is lower than the one without, so the optimised package is an upgrade.
+  string(APPEND CPACK_DEBIAN_PACKAGE_VERSION "~unoptimised")
+  string(APPEND CPACK_DEBIAN_CONCLAVE_DESCRIPTION "
+This build is not optimised. For real load, install the package of 'scripts/package' over it.")
+endif()
 set(CPACK_DEBIAN_CONCLAVE_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_CONCLAVE_PACKAGE_DEPENDS passwd)
 set(CPACK_DEBIAN_CONCLAVE_PACKAGE_RECOMMENDS "systemd, ca-certificates, tzdata")
@@ -82,7 +89,7 @@ set(CPACK_DEBIAN_CONCLAVE_PACKAGE_CONTROL_EXTRA
 set(CPACK_DEBIAN_CONSUL_PACKAGE_NAME conclave-consul)
 set(CPACK_DEBIAN_CONSUL_DESCRIPTION
     "Provides the consul command as an alias of conclave, for existing scripts.")
-set(CPACK_DEBIAN_CONSUL_PACKAGE_DEPENDS "conclave (= ${PROJECT_VERSION})")
+set(CPACK_DEBIAN_CONSUL_PACKAGE_DEPENDS "conclave (= ${CPACK_DEBIAN_PACKAGE_VERSION})")
 set(CPACK_DEBIAN_CONSUL_PACKAGE_CONFLICTS consul)
 set(CPACK_DEBIAN_CONSUL_PACKAGE_ARCHITECTURE all)
 include(CPack)

@@ -1,20 +1,9 @@
 #!/usr/bin/env bash
-# scripts/deps, scripts/run and scripts/package in a bare Debian 13. They need the network; the
-# programs that they build run without it.
-[[ -n ${IN_OWN_NETWORK-} ]] || IN_OWN_NETWORK=1 exec unshare --pid --mount-proc --kill-child "$0"
-source "$(dirname "$0")/main_job.sh"
-source tests/packaging/debian_tree.sh
-
-mount --rbind /dev "$TREE/dev"
-mkdir "$TREE/source"
-git ls-files --cached --others --exclude-standard | tar -cf - -T - | tar -C "$TREE/source" -xf -
-# For a registry behind a proxy.
-cp /etc/ssl/certs/ca-certificates.crt "$TREE/host-cas.pem"
-PLAIN+=(HOME=/root NODE_EXTRA_CA_CERTS=/host-cas.pem)
+# scripts/deps, scripts/run and scripts/package in a bare Debian 13.
+source "$(dirname "$0")/clone.sh"
 
 without_network() {  # name command...
-  unshare --net sh -c 'ip link set lo up && exec "$@"' sh chroot "$TREE" "${PLAIN[@]}" "${@:2}" \
-    >>"$SCRATCH/$1.log" 2>&1 &
+  "${WITHOUT_NETWORK[@]}" "${@:2}" >>"$SCRATCH/$1.log" 2>&1 &
   PID[$1]=$!
 }
 beside() { nsenter --target "${PID[s1]}" --net "$@"; }

@@ -38,12 +38,12 @@ class Examples(unittest.TestCase):
         self.assertEqual(without_fences(done.stdout.splitlines()), without_fences(output))
         self.assertEqual(done.returncode, 0)
 
-    def test_the_commands_for_root_are_those_that_run_under_a_real_systemd(self):
-        """tests/packaging/package.sh runs this row of docs/start/install.md, which takes root."""
+    def test_the_commands_for_root_are_those_of_the_manual(self):
+        """They take root, so tests/packaging/readme.sh runs them, under a real systemd."""
         page = (ROOT / "docs/start/install.md").read_text(encoding="utf-8")
-        row = re.findall(r"`(.*?)`", re.search(r"(?m)^\| \[Debian package\].*", page)[0])
-        self.assertEqual(lines_of("sh"),
-                         [*row, "systemctl is-active conclave-server  # prints: active"])
+        package, *row = re.findall(r"`(.*?)`", re.search(r"(?m)^\| \[Debian package\].*", page)[0])
+        self.assertEqual(lines_of("sh"), [f"{package} --unoptimised", *row,
+                                          "systemctl is-active conclave-server  # prints: active"])
 
 
 if __name__ == "__main__":
