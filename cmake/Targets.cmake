@@ -1,7 +1,8 @@
 # conclave_library(DEPS base_core fmt::fmt ...)
 #   The static library of all sources in the current folder and its subfolders but main.cc;
 #   base/core becomes target base_core. The groups in daemon/ are left out, so daemon/core/store
-#   becomes daemon_store.
+#   becomes daemon_store. With COLD, the release optimises the library less. That is for code that
+#   does no work for each request.
 # conclave_program(NAME name SOURCES a.cc ... DEPS base_core ...)
 #   A program that is no test itself.
 # conclave_test(NAME name LABEL unit SOURCES a_test.cc ... DEPS raft_core ... [REAL_TIME])
@@ -46,7 +47,7 @@ function(conclave_compile target)
 endfunction()
 
 function(conclave_library)
-  cmake_parse_arguments(ARG "HOT" "" "ALONE;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "HOT;COLD" "" "ALONE;DEPS" ${ARGN})
   file(RELATIVE_PATH folder "${CMAKE_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}")
   string(REGEX REPLACE "^daemon/[a-z]+/" "daemon/" target "${folder}")
   string(REPLACE "/" "_" target "${target}")
@@ -55,6 +56,20 @@ function(conclave_library)
   add_library(${target} STATIC)
   target_link_libraries(${target} PUBLIC ${ARG_DEPS})
   conclave_compile(${target} HOT ${ARG_HOT} SOURCES ${sources} ALONE ${ARG_ALONE})
+  if(ARG_COLD)
+    target_compile_options(${target} PRIVATE ${CONCLAVE_COLD_FLAGS})
+  else()
+    set_property(GLOBAL APPEND PROPERTY CONCLAVE_FAST_LIBRARIES $<TARGET_FILE:${target}>)
+  endif()
+endfunction()
+
+# The linker keeps the first copy of an inline function, which must not be a COLD library's. This
+# puts all other libraries that are defined so far first.
+function(conclave_link_cold_libraries_last program)
+  if(CONCLAVE_COLD_FLAGS)
+    get_property(fast GLOBAL PROPERTY CONCLAVE_FAST_LIBRARIES)
+    target_link_options(${program} PRIVATE LINKER:--whole-archive ${fast} LINKER:--no-whole-archive)
+  endif()
 endfunction()
 
 function(conclave_program)

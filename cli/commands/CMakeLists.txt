@@ -1,4 +1,4 @@
-conclave_library(ALONE acl/acl_settings.cc
+conclave_library(COLD ALONE acl/acl_settings.cc
   DEPS base_core base_run base_jobs base_net api_acl api_formats_archive api_model api_rest
        api_codec api_formats_hcl api_http api_etcd api_grpc api_zookeeper cli_agent_config
        api_formats_etcd api_query cli_peer_files

@@ -1,4 +1,4 @@
-conclave_library(
+conclave_library(COLD
   DEPS base_core base_run raft_core raft_wal api_formats_archive api_codec api_model daemon_command
        daemon_consul_snapshot daemon_replica daemon_snapshot daemon_state daemon_store daemon_tables
        api_cloud_object_store api_formats_msgpack daemon_backup cli_commands

@@ -1,4 +1,4 @@
-conclave_library(
+conclave_library(COLD
   DEPS base_core base_run base_net api_model api_codec api_acl api_cloud_object_store
        daemon_security cli_agent_config cli_commands cli_offline cli_wrapper cli_agent_process
        fmt::fmt)

@@ -1,1 +1,1 @@
-conclave_library(DEPS base_core base_run base_net api_codec api_http fmt::fmt)
+conclave_library(COLD DEPS base_core base_run base_net api_codec api_http fmt::fmt)

@@ -1,1 +1,2 @@
-conclave_library(DEPS OpenSSL::Crypto base_core base_run base_net api_http api_cloud_aws fmt::fmt)
+conclave_library(COLD
+  DEPS OpenSSL::Crypto base_core base_run base_net api_http api_cloud_aws fmt::fmt)

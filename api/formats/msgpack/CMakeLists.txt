@@ -1,1 +1,1 @@
-conclave_library(DEPS base_core api_model api_codec fmt::fmt)
+conclave_library(COLD DEPS base_core api_model api_codec fmt::fmt)

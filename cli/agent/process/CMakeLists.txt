@@ -1,4 +1,4 @@
-conclave_library(
+conclave_library(COLD
   DEPS base_core base_run base_jobs base_net raft_core api_model api_codec api_http api_audit
        api_admission api_rest api_ui api_rpc daemon_store daemon_tables daemon_replica
        daemon_request daemon_members daemon_security daemon_federation daemon_problems daemon_http
@@ -12,6 +12,7 @@ endif()
 
 # The program, at the top of the build directory.
 conclave_program(NAME conclave SOURCES main.cc DEPS cli_agent_process)
+conclave_link_cold_libraries_last(conclave)
 if(NOT CONCLAVE_SANITIZE)
   # Writes cost about a tenth less CPU than with glibc's allocator, and memory stays smaller.
   target_link_libraries(conclave PRIVATE ${JEMALLOC})

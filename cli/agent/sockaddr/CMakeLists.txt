@@ -1,1 +1,1 @@
-conclave_library(DEPS base_core api_query fmt::fmt PkgConfig::RE2)
+conclave_library(COLD DEPS base_core api_query fmt::fmt PkgConfig::RE2)
