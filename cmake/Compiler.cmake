@@ -76,6 +76,8 @@ if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
        -Wno-missing-designated-field-initializers)
 else()
   list(APPEND CONCLAVE_WARNINGS -Wno-missing-field-initializers)
+  # GCC reports this wrongly for initializer lists in conditional expressions.
+  list(APPEND CONCLAVE_WARNINGS -Wno-dangling-pointer)
 endif()
 
 set(CONCLAVE_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined")

@@ -180,7 +180,8 @@ class ManPage(unittest.TestCase):
 
 class Program(unittest.TestCase):
     def test_it_does_not_say_where_it_was_built(self):
-        content = BINARY.read_bytes()
+        # The build for scripts/coverage names the folder of its counts on purpose.
+        content = BINARY.read_bytes().replace(bytes(BINARY.resolve().parent / "profiles"), b"")
         if b"__asan_init" in content:
             self.skipTest("sanitizers record paths despite -ffile-prefix-map")
         for folder in (ROOT, BINARY.resolve().parent):

@@ -24,7 +24,7 @@ class Configuring(unittest.TestCase):
         self.run_tool("cmake", "-G", "Ninja", "-B", folder, *arguments)
         return folder, self.run_tool("ninja", "-C", folder, "-t", "commands", "conclave")
 
-    def tests_of(self, folder, *selection):
+    def listed_tests(self, folder, *selection):
         listed = self.run_tool("ctest", "--test-dir", folder, "--show-only=json-v1", *selection)
         return [test["name"] for test in json.loads(listed)["tests"]]
 
@@ -41,8 +41,8 @@ class Configuring(unittest.TestCase):
     def test_a_plain_build_takes_clang_allows_warnings_and_has_the_first_tier(self):
         folder, commands = self.configure()
         self.assertTrue("clang++" in commands and "-Werror" not in commands)
-        self.assertIn("cluster_smoke", self.tests_of(folder))
-        self.assertEqual(self.tests_of(folder, "-LE", "tier1"), [])
+        self.assertIn("cluster_smoke", self.listed_tests(folder))
+        self.assertEqual(self.listed_tests(folder, "-LE", "tier1"), [])
 
     def test_a_build_without_tests_looks_for_no_test_library(self):
         folder, _ = self.configure("-DBUILD_TESTING=OFF")
