@@ -25,7 +25,6 @@ class TtlRunner : public std::enable_shared_from_this<TtlRunner> {
   void expire_at(Nanos deadline) { deadline_ = deadline; }
   /// Starts a new TTL.
   void renew(std::string output);
-  Nanos ttl() const { return ttl_; }
 
  private:
   static Task<void> run(std::shared_ptr<TtlRunner> self);

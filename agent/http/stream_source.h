@@ -41,7 +41,6 @@ class StreamSource {
   Task<Result<std::string>> next();
   /// ID of the last event that next() returned.
   const std::string& id() const { return id_; }
-  bool is_sse() const { return is_sse_; }
   void leave();
 
  private:

@@ -53,7 +53,6 @@ class GrpcCall {
         traffic_(traffic) {}
 
   Exchange& exchange() const { return *exchange_; }
-  Encoding encoding() const { return encoding_; }
 
   /// The next request, or nullopt if it has not arrived.
   template <class T>

@@ -24,8 +24,6 @@ class Lane {
   void clear();
 
   bool empty() const { return messages_.empty(); }
-  std::size_t size() const { return messages_.size(); }
-  std::uint64_t bytes() const { return bytes_; }
 
  private:
   const LaneLimits limits_;

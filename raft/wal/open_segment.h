@@ -50,7 +50,6 @@ class OpenSegment {
   bool is_deleted() const;
 
   void renamed(std::string path) { path_ = std::move(path); }
-  const std::string& path() const { return path_; }
   std::uint64_t end() const { return end_; }
   /// Blocks before this were written once, which makes writing them again cheaper.
   std::uint64_t filled() const { return filled_; }

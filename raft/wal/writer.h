@@ -68,7 +68,6 @@ class LogWriter {
   const LogSummary& summary() const { return summary_; }
   /// How long the last batch took to become durable.
   Nanos last_write() const { return last_write_; }
-  const std::vector<SegmentExtent>& segments() const { return segments_; }
   /// The path of the segment being written.
   std::string path() const;
 

@@ -83,7 +83,6 @@ class Membership final : public ClusterOperations {
     foreign_.note_caller(peer, details);
   }
 
-  bool is_initialised() const { return parts_.card().is_initialised(); }
   /// By which people know it; the id itself while it is not known.
   std::string name_of(const std::string& id) { return parts_.names.name_of(id); }
 

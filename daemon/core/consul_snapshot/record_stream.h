@@ -61,7 +61,6 @@ class ConsulRecordStream {
   Result<void> finish() const;
   /// Largest index in the state; known before the first record.
   std::uint64_t last_index() const { return last_index_; }
-  std::uint64_t records() const { return records_; }
 
  private:
   Result<std::size_t> take_some(std::string_view bytes);

@@ -31,7 +31,6 @@ class RestampedRows final : public RowSource {
   Result<bool> next() override;
   std::string_view key() const override { return current_.key; }
   std::string_view row() const override { return current_.row; }
-  std::uint64_t revision() const { return stamping_.revision(); }
 
  private:
   Result<void> advance();

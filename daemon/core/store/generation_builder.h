@@ -33,7 +33,6 @@ class GenerationBuilder {
 
   /// Keys ascend strictly. A full disk or map is an error; the builder is of no use then.
   Result<void> add(std::string_view key, std::string_view row);
-  std::uint64_t rows() const { return position_.rows; }
   std::uint64_t state_hash() const { return position_.state_hash; }
   /// Commits what was added and hands it to the disk, when it is enough for a piece: the place to
   /// let others have their turn.

@@ -40,7 +40,6 @@ class JsonList {
       api::write_json(next(), element);
     }
   }
-  std::size_t count() const { return count_; }
   void end() { output_.text().push_back(']'); }
 
  private:

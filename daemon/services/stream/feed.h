@@ -87,7 +87,6 @@ class ChangeFeed : public ClientLanes<ChangeFeed, DueListeners> {
   /// listener.
   void join(Listener& listener, const Selection& selection, StreamPosition since, const Flow& flow);
   void leave(Listener& listener);
-  std::size_t listeners() const { return listeners_.size(); }
 
  private:
   friend ClientLanes;
