@@ -77,6 +77,32 @@ TEST_F(QueuedLocks, a_free_lock_is_held_at_once_under_a_token) {
   EXPECT_EQ(changes.deadline_ms, now_ms + 10'000);
 }
 
+TEST_F(QueuedLocks, a_command_over_a_limit_is_refused_and_changes_nothing) {
+  const std::uint64_t fence = take("held").fence;
+  const MemoryRows before = rows;
+  const std::string long_name(lock_name_bytes_max + 1, 'n');
+  const std::string long_text(lock_text_bytes_max + 1, 't');
+  const std::pair<TakeLock, std::string_view> cases[] = {
+      {{.locks = {"a"}, .owner = long_name, .ttl_ms = 10'000}, "The owner's name"},
+      {{.locks = {"a"}, .ttl_ms = 10'000, .label = long_name}, "The label"},
+      {{.locks = {"a"}, .refill_us = 1}, "refill time"}};
+  for (const auto& [command, words] : cases) {
+    EXPECT_TRUE(run(command).error.contains(words)) << words;
+  }
+  EXPECT_TRUE(run(RenewLock{.lock = "held", .fence = fence, .text = long_text})
+                  .error.contains("The holder's text"));
+  EXPECT_EQ(rows, before);
+}
+
+TEST_F(QueuedLocks, an_owner_that_never_releases_is_refused_at_the_limit_and_keeps_its_lock) {
+  const std::uint64_t fence = take_as("me", "a").fence;
+  for (std::size_t holds = 1; holds < request_holds_max; ++holds) {
+    ASSERT_TRUE(take_as("me", "a").done);
+  }
+  EXPECT_FALSE(take_as("me", "a").done);
+  EXPECT_EQ(find_holder(rows, "a", fence)->holds.size(), request_holds_max);
+}
+
 TEST_F(QueuedLocks, non_blocking_request_is_refused_and_leaves_no_rows) {
   take("a");
   const MemoryRows before = rows;

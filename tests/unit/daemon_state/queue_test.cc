@@ -73,6 +73,26 @@ TEST_F(Tasks, are_delivered_in_arrival_order_and_removed_when_finished) {
   EXPECT_EQ(task_rows(), 0u);
 }
 
+TEST_F(Tasks, the_attempt_that_finished_a_retried_task_is_remembered_for_a_day) {
+  run(SetFeatureLevel{release_0_3_level});
+  const auto fail_and_finish = [&] {
+    put("a");
+    const Taken failed = take();
+    EXPECT_TRUE(give_back(failed));
+    pass(3'600'000);
+    EXPECT_TRUE(finish_task(take()));
+    return finished_task_key(failed.task);
+  };
+  const std::string first = fail_and_finish();
+  const std::string second = fail_and_finish();
+  EXPECT_TRUE(rows.get(first));
+  pass(finisher_age_ms_max);
+  const std::string third = fail_and_finish();
+  EXPECT_FALSE(rows.get(first));
+  EXPECT_FALSE(rows.get(second));
+  EXPECT_TRUE(rows.get(third));
+}
+
 TEST_F(Tasks, lost_response_can_be_requested_again) {
   put("a");
   const Taken taken = take();

@@ -1,9 +1,11 @@
 // One damage per test: it is got over where that is safe, and named where it is not.
 
+#include <lmdb.h>
 #include <sys/stat.h>
 
 #include "base/core/rng.h"
 #include "daemon/core/store/checkpoint_file.h"
+#include "daemon/core/store/environment.h"
 #include "daemon/core/store/generation.h"
 #include "daemon/core/store/row_frame.h"
 #include "tests/unit/daemon_store/store_fixture.h"
@@ -198,6 +200,51 @@ TEST_F(StoreDamageDeathTest, a_prefix_scan_minds_only_damage_among_its_rows) {
   EXPECT_DEATH(count("b/"), "damaged");
   damage("first");
   EXPECT_EQ(count("a/"), 1);
+}
+
+TEST_F(StoreDamageDeathTest, a_checkpoint_that_cannot_be_written_ends_the_process) {
+  open();
+  put(1, "key", "row");
+  flush();
+  for (const unsigned slot : {0U, 1U}) {
+    std::filesystem::remove(checkpoint_path(generation(), slot));
+    std::filesystem::create_directory(checkpoint_path(generation(), slot));
+  }
+  EXPECT_DEATH(settle(), "checkpoint: .*restart it when the disk works again");
+}
+
+TEST_F(StoreDamage, only_errors_about_pages_count_as_damage) {
+  const std::pair<int, ErrorCode> cases[] = {{MDB_CORRUPTED, ErrorCode::corrupt},
+                                             {MDB_PAGE_NOTFOUND, ErrorCode::corrupt},
+                                             {MDB_INVALID, ErrorCode::corrupt},
+                                             {MDB_MAP_FULL, ErrorCode::io},
+                                             {MDB_READERS_FULL, ErrorCode::io},
+                                             {EIO, ErrorCode::io},
+                                             {ENOSPC, ErrorCode::io}};
+  for (const auto& [code, expected] : cases) {
+    const Error error = fail_lmdb("commit", directory, code).error();
+    EXPECT_EQ(error.code, expected) << error.message;
+    EXPECT_TRUE(error.message.contains("commit in " + directory)) << error.message;
+  }
+}
+
+// Rows never use overflow pages, but LMDB's list of the pages that a large transaction freed does.
+TEST_F(StoreDamage, page_walk_follows_a_long_list_of_free_pages_and_notices_a_short_file) {
+  open();
+  for (std::uint64_t index = 1; index <= 2; ++index) {
+    commit(index, [&](Rows& rows) {
+      for (int i = 0; i < 2000; ++i) {
+        rows.put("key " + std::to_string(i), std::string(1500, static_cast<char>('a' + index)));
+      }
+    });
+    checkpoint();
+  }
+  abandon();
+  const Checkpoint checkpoint = *read_checkpoints(generation())->newest;
+  const Result<void> whole = walk_pages(data(), checkpoint);
+  ASSERT_TRUE(whole) << whole.error().message;
+  std::filesystem::resize_file(data(), 100 * lmdb_page_bytes);
+  EXPECT_TRUE(walk_pages(data(), checkpoint).error().message.contains("truncated"));
 }
 
 // Whatever has become of a page, the walk ends, inside the file, and says so.

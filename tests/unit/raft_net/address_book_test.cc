@@ -51,5 +51,13 @@ TEST_F(Book, former_members_are_still_found_and_unknown_peers_are_bounded) {
   EXPECT_EQ(book.addresses_of({"y"}), Addresses{});
 }
 
+TEST_F(Book, too_many_former_members_are_forgotten) {
+  book.set_members({{{"c"}, "c:1", disk}});
+  EXPECT_EQ(book.addresses_of({"a"}), Addresses{"a:1"});
+  book.set_members({{{"d"}, "d:1", disk}});
+  EXPECT_EQ(book.addresses_of({"a"}), Addresses{});
+  EXPECT_EQ(book.addresses_of({"d"}), Addresses{"d:1"});
+}
+
 }  // namespace
 }  // namespace conclave::raft

@@ -222,6 +222,29 @@ TEST_F(Links, still_reach_servers_that_are_no_longer_configured) {
   ASSERT_TRUE(until([&] { return !b.received.empty(); }));
 }
 
+TEST_F(Links, drop_a_message_over_the_limit_and_carry_the_next) {
+  PeerLinkOptions options = quick();
+  options.frame_bytes_max = 64 << 10;
+  Server a(loop, "a", nullptr, 0, nullptr, options);
+  Server b(loop, "b");
+  introduce(a, b);
+  a.links->send({a.message(b, entries(1, 65 << 10)), a.message(b, entries(2, 1))});
+  ASSERT_TRUE(until([&] { return !b.received.empty(); }));
+  EXPECT_EQ(b.received.at(0).body, MessageBody(entries(2, 1)));
+  EXPECT_EQ(a.metric("consul_raft_links_dropped"), "1");
+}
+
+TEST_F(Links, close_an_idle_connection_to_a_former_member) {
+  PeerLinkOptions options = quick(2'000);
+  options.idle_ms_max = 1;
+  Server a(loop, "a", nullptr, 0, nullptr, options);
+  Server b(loop, "b");
+  introduce(a, b);
+  ASSERT_TRUE(until([&] { return a.links->is_connected({"b"}); }));
+  a.links->set_peers({a.as_peer()});
+  EXPECT_TRUE(until([&] { return !a.links->is_connected({"b"}); }));
+}
+
 TEST_F(Links, drop_the_oldest_entries_when_too_many_wait) {
   Server a(loop, "a");
   Server b(loop, "b");

@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "base/core/bytes.h"
+#include "base/core/crc32c.h"
+
 namespace conclave::raft {
 namespace {
 
@@ -53,6 +56,16 @@ TEST(WalFormat, header_of_a_later_version_is_refused_by_name) {
   std::string bytes = encode_header(some_header());
   bytes[8] = 2;
   EXPECT_NE(decode_header(bytes).error().message.find("format 2"), std::string::npos);
+}
+
+TEST(WalFormat, header_with_a_flag_of_a_later_release_is_refused_by_name) {
+  constexpr std::size_t checksum_at = 12;
+  std::string bytes = encode_header(some_header());
+  bytes[bytes.find("configuration") + some_header().configuration.size()] = 2;
+  std::string checksum;
+  append_u32_le(checksum, crc32c(std::string_view(bytes).substr(checksum_at + 4)));
+  bytes.replace(checksum_at, 4, checksum);
+  EXPECT_TRUE(decode_header(bytes).error().message.contains("unsupported flags 2"));
 }
 
 std::string sealed_batch(std::uint32_t seed) {
