@@ -12,6 +12,7 @@ git ls-files --cached --others --exclude-standard | tar -cf - -T - | tar -C "$TR
 cp /etc/ssl/certs/ca-certificates.crt "$TREE/host-cas.pem"
 PLAIN+=(HOME=/root NODE_EXTRA_CA_CERTS=/host-cas.pem)
 
+# shellcheck disable=SC2034  # The tests use it.
 WITHOUT_NETWORK=(unshare --net sh -c 'ip link set lo up && exec "$@"' sh
   chroot "$TREE" "${PLAIN[@]}")
 
