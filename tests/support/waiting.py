@@ -28,13 +28,13 @@ class NotInTime(AssertionError):
 
 def eventually(condition: Callable[[], T], complaint: str | Callable[[], str] = "it did not happen",
                nodes: HasLogs | None = None, deadline_s: float = DEADLINE_S,
-               pause_s: float = LONGEST_PAUSE_S) -> T:
+               pause_s: float = LONGEST_PAUSE_S, must_answer: bool = False) -> T:
     """Calls `condition` until it returns a true value, and returns that value.
 
-    An OSError counts as false, because a node may be starting. Other exceptions end the wait. The
-    last call begins after the deadline, so a test that was itself stalled does not fail. The
-    failure shows the complaint and the logs of `nodes`. The pauses between the calls grow from a
-    tenth of `pause_s` to all of it.
+    An OSError counts as false, because a node may be starting, unless `must_answer` is set. Other
+    exceptions end the wait. The last call begins after the deadline, so a test that was itself
+    stalled does not fail. The failure shows the complaint and the logs of `nodes`. The pauses
+    between the calls grow from a tenth of `pause_s` to all of it.
     """
     deadline, pause = time.monotonic() + deadline_s, pause_s / 10
     while True:
@@ -43,6 +43,8 @@ def eventually(condition: Callable[[], T], complaint: str | Callable[[], str] = 
             if result := condition():
                 return result
         except OSError as raised:
+            if must_answer:
+                raise
             error = raised
         if is_last:
             text = complaint() if callable(complaint) else complaint
@@ -53,7 +55,7 @@ def eventually(condition: Callable[[], T], complaint: str | Callable[[], str] = 
 
 
 def eventually_equal(read: Callable[[], Any], expected: Any, nodes: HasLogs | None = None,
-                     deadline_s: float = DEADLINE_S) -> None:
+                     deadline_s: float = DEADLINE_S, must_answer: bool = False) -> None:
     """Waits until `read` returns `expected`. The failure shows the last value."""
     last = "no answer"
 
@@ -62,4 +64,5 @@ def eventually_equal(read: Callable[[], Any], expected: Any, nodes: HasLogs | No
         last = read()
         return last == expected
 
-    eventually(is_equal, lambda: f"expected {expected!r}, but got {last!r}", nodes, deadline_s)
+    eventually(is_equal, lambda: f"expected {expected!r}, but got {last!r}", nodes, deadline_s,
+               must_answer=must_answer)

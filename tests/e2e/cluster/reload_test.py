@@ -37,13 +37,13 @@ class Reload(unittest.TestCase):
         self.server.put("/v1/agent/check/pass/service:web")
         self.write("db.json", {"services": [{"name": "db"}, {"name": "cache"}]})
         self.server.signal(signal.SIGHUP)
-        eventually_equal(self.services, ["cache", "db", "web"])
+        eventually_equal(self.services, ["cache", "db", "web"], must_answer=True)
         checks = self.server.get("/v1/agent/checks").json()
         self.assertEqual(checks["service:web"]["Status"], "passing")
         (self.directory / "db.json").unlink()
         done = self.server.run("reload")
         self.assertEqual((done.returncode, done.stdout), (0, "Configuration reload triggered\n"))
-        eventually_equal(self.services, ["web"])
+        eventually_equal(self.services, ["web"], must_answer=True)
 
     def test_headers_limits_and_writers_follow(self):
         self.assertNotIn("X-Shop", self.server.get("/v1/status/leader").headers)

@@ -103,7 +103,7 @@ class Https(unittest.TestCase):
         def replaced():
             with self.connect() as fresh:
                 return fresh.connect().getpeercert()["serialNumber"] != before
-        eventually(replaced)
+        eventually(replaced, must_answer=True)
         read = connection.request("GET", "/v1/kv/a?raw")
         self.assertEqual((read.status, read.body), (200, b"1"))
         self.assertIs(connection.connect(), old_socket)
