@@ -1,7 +1,7 @@
 # The compiler, the language level and the warnings that all of our own code is built with.
 
-string(CONCAT remedy "Install Clang 19 or later (on Debian: scripts/deps), and run cmake again "
-                     "with --fresh.")
+string(CONCAT remedy "Install Clang 19 or later (on Debian: scripts/deps), unset CXX, and run "
+                     "cmake again with --fresh.")
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
     message(FATAL_ERROR "GCC ${CMAKE_CXX_COMPILER_VERSION} miscompiles coroutines: it destroys the "

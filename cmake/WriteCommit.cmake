@@ -9,7 +9,9 @@ if(EXISTS "${root}/.git")
   # The build runs this repository's code anyway, so it may trust it if another user owns it.
   set(git git -c "safe.directory=${root}" --no-optional-locks -C "${root}")
   execute_process(COMMAND ${git} rev-parse HEAD OUTPUT_VARIABLE commit ERROR_QUIET)
+  # A full run of the tests writes the linters' record before it builds the release.
   execute_process(COMMAND ${git} status --porcelain --untracked-files=no
+                          -- . :!scripts/linting/passed.txt
                   OUTPUT_VARIABLE changes ERROR_QUIET)
   if(changes)
     set(suffix "+modified")

@@ -22,7 +22,7 @@ add_custom_target(man_page DEPENDS "${man_page}")
 
 # Paths are below the prefix: /usr/local, or /usr for the packages.
 install(TARGETS conclave DESTINATION bin COMPONENT conclave)
-install(FILES "${man_page}" DESTINATION share/man/man1 COMPONENT conclave)
+install(FILES "${man_page}" DESTINATION share/man/man1 COMPONENT conclave OPTIONAL)
 install(SCRIPT install_settings.cmake COMPONENT conclave)
 install(FILES completions/conclave.bash DESTINATION share/bash-completion/completions
         RENAME conclave COMPONENT conclave)

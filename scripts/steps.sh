@@ -63,21 +63,31 @@ with_progress() {  # activity log command...
   "${@:3}" 2>&1 | tee -a "$2" | show_progress "$1"
 }
 
+require_writable() {  # folder
+  if mkdir -p "$1" 2>/dev/null && [[ -w $1 ]]; then return; fi
+  echo "$0: cannot write to $1. If root built it: sudo chown -R $(id -un) ${PWD@Q}" >&2
+  return 1
+}
+
+# Ninja runs CMake again when its files change, but does not read the presets.
+configure() {  # preset log
+  local applied=build/$1/applied-presets.json
+  if [[ -f build/$1/build.ninja ]] && cmp -s CMakePresets.json "$applied"; then return; fi
+  with_progress configuring "$2" cmake --preset "$1" && cp CMakePresets.json "$applied"
+}
+
 # Builds the targets of a preset. Without targets, it only brings the configuration up to date.
 build() {  # preset [targets...]
   local folder=build/$1 log=build/$1.log targets=("${@:2}") jobs
   jobs=$(parallel_jobs "$COMPILER_MIB") || return
-  if ! mkdir -p "$folder" 2>/dev/null || [[ ! -w $folder ]]; then
-    echo "$0: cannot write to $folder. If root built it: sudo chown -R $(id -un) ${PWD@Q}" >&2
-    return 1
-  fi
+  require_writable "$folder" || return
   # shellcheck disable=SC2094  # The folder is opened only to lock it.
   {
     if ! flock --nonblock 9; then
       with_progress "waiting for another build in $folder" /dev/null flock 9
     fi
     : >"$log"
-    if [[ -f $folder/build.ninja ]] || with_progress configuring "$log" cmake --preset "$1"; then
+    if configure "$1" "$log"; then
       NINJA_STATUS='[%f/%t] ' with_progress "building with -j$jobs" "$log" \
         ninja -C "$folder" -j "$jobs" "${targets[@]:-build.ninja}" && return
     fi
@@ -105,12 +115,21 @@ build_and_test() {  # preset [arguments of ctest...]
 }
 
 # Starts the command in the background, with only the CPU and disk time that nothing else wants. Its
-# output and its result are dropped.
-in_idle_time() {  # command...
+# output and its result are dropped. It runs until stop_idle_work, or until the script ends.
+start_idle_work() {  # command...
+  set -m  # For a process group of its own.
   {
     local self=$BASHPID
     chrt --idle --pid 0 "$self" && ionice --class idle --pid "$self" && "$@"
-  } &>/dev/null &
+  } </dev/null &>/dev/null &
+  idle_group=$!
+  set +m
+  trap stop_idle_work EXIT
+}
+
+stop_idle_work() {
+  trap - EXIT
+  { kill -- -"$idle_group" && wait "$idle_group"; } 2>/dev/null || true
 }
 
 # A run of steps: begin_steps, then `step` for each, then end_steps. A step is a command that runs

@@ -55,6 +55,22 @@ class Scripts(unittest.TestCase):
                                       r"two +\d+:\d\d  passed\n\none:\n50% tests passed.*\n$")
         self.assertEqual(done.returncode, 1)
 
+    def test_a_build_is_configured_again_only_when_the_presets_have_changed(self):
+        script = """
+            cmake() { echo configured >>calls; touch build/trial/build.ninja; }; ninja() { :; }
+            echo 1 >CMakePresets.json; build trial; build trial
+            echo 2 >CMakePresets.json; build trial"""
+        subprocess.run(shell(script), cwd=self.folder, check=True)
+        self.assertEqual((self.folder / "calls").read_text(), "configured\n" * 2)
+
+    def test_work_in_idle_time_ends_with_its_script(self):
+        script = """
+            mkfifo started; work() { chrt --pid $BASHPID >policy; flock lock sh -c "$1"; }
+            start_idle_work work 'echo >started; sleep 3600'; read -r <started"""
+        subprocess.run(shell(script), cwd=self.folder, check=True)
+        self.assertIn("SCHED_IDLE", (self.folder / "policy").read_text())
+        subprocess.run(["flock", "--wait", "60", "lock", "true"], cwd=self.folder, check=True)
+
     def test_a_slow_or_busy_machine_runs_fewer_tests_at_once(self):
         for shares, slots in (([1, 1], 20), ([2, 2], 20), ([0.5, 0.5], 10), ([1, 0.5], 15),
                               ([1] * 8, 80), ([0.01], 5)):
