@@ -22,8 +22,7 @@ E2E = Path(__file__).resolve().parents[1]
 
 class Migrations(RunbookCase):
     def start_source(self, host: BareHost, settings: str) -> None:
-        host.node = host.spawn("agent", "-dev", "-node=old-server-1", "-client=0.0.0.0", "-hcl",
-                               settings, out=subprocess.DEVNULL)
+        host.launch("agent", "-dev", "-node=old-server-1", "-client=0.0.0.0", "-hcl", settings)
         eventually(lambda: host.run("kv", "put", "-token=", "moved", "1")[0] == 0)
 
     def synchronize(self, line: str) -> subprocess.Popen[str]:

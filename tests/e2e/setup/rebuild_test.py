@@ -129,9 +129,8 @@ class Rebuild(unittest.TestCase):
         self.assertRegex(printed, rf"Deletes: keys \(1\)\nTokens .*{self.token['AccessorID']}")
         self.assertEqual(authorities(fresh), authorities(first))
         with fresh.spawn("operator", "wait-healthy") as waiting:
-            fresh.node = fresh.spawn("agent", "-server", f"-data-dir={fresh.data}",
-                                     "-datacenter=east", f"-node={fresh.host}",
-                                     out=subprocess.DEVNULL)
+            fresh.launch("agent", "-server", f"-data-dir={fresh.data}", "-datacenter=east",
+                         f"-node={fresh.host}")
             output = waiting.communicate()[0]
             self.assertEqual(waiting.returncode, 0, output)
         eventually(lambda: re.search(rf"(?m)^{fresh.host} .* alive", fresh.run("members")[1]))
@@ -147,7 +146,7 @@ class Rebuild(unittest.TestCase):
         first.stop()
         for part in ("raft", "state"):
             shutil.rmtree(first.data / part)
-        first.node = first.spawn("agent", f"-config-dir={first.dir}/config", out=subprocess.DEVNULL)
+        first.launch("agent", f"-config-dir={first.dir}/config")
         eventually(lambda: is_listening(first))
         fresh.cli("operator", "rebuild", f"-data-dir={fresh.data}", self.key,
                   f"-snapshot={first.dir}/saved.snap")

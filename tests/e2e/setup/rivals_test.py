@@ -18,11 +18,9 @@ def rebuild(host: BareHost, *flags: str) -> None:
 
 
 def gives_way(host: BareHost) -> None:
-    log = host.dir / "log"
-    with log.open("w") as out:
-        host.node = host.spawn("agent", f"-config-dir={host.dir}/config", out=out)
+    node = host.launch("agent", f"-config-dir={host.dir}/config")
     # The server logs this before and after it restarts itself.
-    eventually(lambda: log.read_text().count("this server serves nothing") > 1, "both go on")
+    eventually(lambda: node.output().count("this server serves nothing") > 1, "both go on")
     eventually(lambda: "it has given way" in host.run("doctor")[1], "doctor does not tell")
 
 

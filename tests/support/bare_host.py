@@ -4,7 +4,6 @@ import contextlib
 import ctypes
 import itertools
 import json
-import os
 import shlex
 import subprocess
 import tempfile
@@ -13,7 +12,9 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from hosts import OnHost
+from hosts import OnHost, ip
+from http_client import Answer, Body, Connection
+from node_process import NodeProcess
 from server_process import binary
 from waiting import eventually
 
@@ -22,17 +23,20 @@ QUICK_VOTES = 'autopilot { server_stabilization_time = "1s", last_contact_thresh
 
 
 class BareHost(OnHost):
+    # The path needs quotes in a shell, and is too long for a socket's address.
+    DIRECTORY_NAME = "it's " + "x" * 100
+
     def __init__(self, test: unittest.TestCase) -> None:
         self.test = test
         self.place(next(NUMBERS))
-        # The path needs quotes in a shell, and is too long for a socket's address.
-        self.dir = Path(test.enterContext(tempfile.TemporaryDirectory())) / ("it's " + "x" * 100)
+        self.dir = Path(test.enterContext(tempfile.TemporaryDirectory())) / self.DIRECTORY_NAME
+        self.log_path = self.dir.parent / "node.log"
         self.data = self.dir / "data"
         self.root = self.dir.parent / "root"  # A tree with the package's paths.
         for path, target in (("etc", self.dir / "config"), ("var/lib", self.data)):
             (self.root / path).mkdir(parents=True)
             (self.root / path / "conclave").symlink_to(target)
-        self.node: subprocess.Popen[str] | None = None
+        self.node: NodeProcess | None = None
         test.addCleanup(self.stop)
 
     def enter(self) -> None:
@@ -50,19 +54,43 @@ class BareHost(OnHost):
             finally:
                 self.test.assertEqual(ctypes.CDLL(None).setns(home.fileno(), 0), 0)
 
-    def configure(self, text: str) -> None:
+    def renumber(self) -> None:
+        """Gives the host an address that no host has had."""
+        self.ip = f"10.77.0.{next(NUMBERS)}"
+        ip("-n", self.host, "addr", "flush", "dev", "eth0")
+        ip("-n", self.host, "addr", "add", f"{self.ip}/24", "dev", "eth0")
+
+    def connect(self, token: str | None = None) -> Connection:
+        """Connects to the node's HTTP port, as a program on this host does."""
+        connection = Connection("127.0.0.1:8500", token=token)
+        with self.visited():
+            connection.connect()
+        return connection
+
+    def request(self, method: str, target: str, body: Body = None,
+                token: str | None = None) -> Answer:
+        with self.connect(token) as connection:
+            return connection.request(method, target, body)
+
+    def inside(self, *words: str) -> list[str]:
+        """Returns the command that runs a program on this host, as root."""
+        return ["nsenter", f"--net=/run/netns/{self.host}", "env", f"CONCLAVE_DATA_DIR={self.data}",
+                *words]
+
+    def program(self) -> str:
+        return binary()
+
+    def configure(self, text: str, name: str = "own.hcl") -> None:
         (self.dir / "config").mkdir(parents=True, exist_ok=True)
-        (self.dir / "config/own.hcl").write_text(text + "\n")
+        (self.dir / "config" / name).write_text(text + "\n")
 
     def spawn(self, *words: str, token: str = "",
               out: Any = subprocess.PIPE) -> subprocess.Popen[str]:
         with tempfile.TemporaryFile("w+") as given:
             given.write(token)
             given.seek(0)
-            return subprocess.Popen(
-                ["nsenter", f"--net=/run/netns/{self.host}", binary(), *words], text=True,
-                env={**os.environ, "CONCLAVE_DATA_DIR": str(self.data)},
-                stdin=given, stdout=out, stderr=subprocess.STDOUT)
+            return subprocess.Popen(self.inside(self.program(), *words), text=True, stdin=given,
+                                    stdout=out, stderr=subprocess.STDOUT)
 
     def run(self, *words: str, token: str = "") -> tuple[int, str]:
         with self.spawn(*words, token=token) as process:
@@ -88,16 +116,25 @@ class BareHost(OnHost):
         lines = self.cli("cluster", "join-token", *flags).splitlines()
         return next(line for line in lines if " " not in line)
 
-    def start(self, summary: dict[str, Any]) -> None:
-        self.summary = summary
-        self.node = self.spawn(*shlex.split(summary["StartCommand"])[1:], out=subprocess.DEVNULL)
-        eventually(lambda: self.run("catalog", "nodes")[0] == 0)
+    def launch(self, *given: str) -> NodeProcess:
+        """Starts the node, by default as its setup has printed, and does not wait."""
+        words = given or shlex.split(self.summary["StartCommand"])[1:]
+        self.node = NodeProcess(self.inside(self.program(), *words), self.log_path)
+        return self.node
+
+    def start(self, summary: dict[str, Any] | None = None) -> None:
+        self.summary = summary or self.summary
+        self.launch()
+        eventually(lambda: self.request("GET", "/v1/catalog/nodes").status == 200,
+                   f"{self.host} does not serve", self)
 
     def restart(self) -> None:
         self.stop()
-        self.start(self.summary)
+        self.start()
 
     def stop(self) -> None:
         if self.node:
-            self.node.terminate()
-            self.node.wait()
+            self.node.stop()
+
+    def logs(self) -> str:
+        return f"--- {self.host}\n{self.node.output()[-6000:] if self.node else ''}"
