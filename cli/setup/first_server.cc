@@ -32,8 +32,10 @@ std::string offer_addresses(const Invocation& call, std::string_view name) {
 
 bool choose_address(Host& host, std::string_view command) {
   if (!host.config().advertise_addr.empty()) return true;
-  const auto address = advertised_address(host.config());
-  if (address && host.set("advertise_addr", *address)) return true;
+  if (const auto address = advertised_address(host.config())) {
+    host.use_detected_address(*address);
+    return true;
+  }
   complain(host.call().terminal, offer_addresses(host.call(), command));
   return false;
 }

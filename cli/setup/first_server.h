@@ -10,7 +10,7 @@
 
 namespace conclave::cli::setup {
 
-/// Plans advertise_addr. If the user must choose, prints `command` for each address and returns
+/// Detects the address. If the user must choose, prints `command` for each address and returns
 /// false.
 bool choose_address(Host& host, std::string_view command);
 

@@ -79,7 +79,7 @@ Result<void> Host::inspect() {
     file_.set("leave_on_terminate", "false");
     file_.add_line("ui_config { enabled = true }");
   }
-  CONCLAVE_TRY_ASSIGN(config_, file_.preview());
+  CONCLAVE_TRY(preview());
   has_changed_ = is_unfinished();
   give_files_to_owner_of(config_.data_dir);
   return apply_flags();
@@ -132,14 +132,23 @@ Result<void> Host::apply_flags() {
   if (!flags.is_on("metrics") || config_.ports.metrics > 0) return {};
   file_.add_line("ports { metrics = 9107 }");
   file_.add_line(fmt::format("addresses {{ metrics = {} }}", in_quotes(config_.bind_addr)));
-  CONCLAVE_TRY_ASSIGN(config_, file_.preview());
+  CONCLAVE_TRY(preview());
   return check_metrics_port(config_);
 }
 
 Result<void> Host::set(std::string_view key, const std::string& value) {
   file_.set(key, in_quotes(value));
+  return preview();
+}
+
+Result<void> Host::preview() {
   CONCLAVE_TRY_ASSIGN(config_, file_.preview());
+  if (config_.advertise_addr.empty()) config_.advertise_addr = detected_address_;
   return {};
+}
+
+void Host::use_detected_address(const std::string& address) {
+  config_.advertise_addr = detected_address_ = address;
 }
 
 Result<void> Host::check() const {

@@ -32,6 +32,8 @@ class Host {
   Result<void> inspect();
   /// Plans a setting of cluster.hcl.
   Result<void> set(std::string_view key, const std::string& value);
+  /// Sets advertise_addr for this run only. The node detects its address again at every start.
+  void use_detected_address(const std::string& address);
   /// Checks the planned settings, the directories and the ports.
   Result<void> check() const;
   Result<void> check_backup_destination(const std::string& destination) const;
@@ -83,6 +85,7 @@ class Host {
   Result<void> locate();
   Result<void> lock();
   Result<void> apply_flags();
+  Result<void> preview();
 
   const Invocation& call_;
   const bool is_server_;
@@ -94,6 +97,7 @@ class Host {
   Descriptor lock_;
   ClusterFile file_;
   AgentConfig config_;
+  std::string detected_address_;
   TemporaryAgent temporary_;
   bool has_changed_ = false;
 };

@@ -171,7 +171,7 @@ Result<int> run_cluster_join(const Invocation& call) {
   CONCLAVE_TRY(check_same_cluster(host, token, is_new_token));
   if (host.config().advertise_addr.empty()) {
     CONCLAVE_TRY_ASSIGN(const std::string address, address_toward(host, token));
-    CONCLAVE_TRY(host.set("advertise_addr", address));
+    host.use_detected_address(address);
   }
   CONCLAVE_TRY(host.check());
 

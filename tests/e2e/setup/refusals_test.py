@@ -107,6 +107,9 @@ class Refusals(unittest.TestCase):
         agent.configure("")
         agent.reunite_with([host])
         self.assertEqual(agent.set_up("join", token=both)["Address"], agent.ip)
+        self.assertEqual([one for one in (first, host, agent)
+                          if "advertise_addr" in (one.dir / "config/cluster.hcl").read_text()],
+                         [host])
 
 
 if __name__ == "__main__":
