@@ -31,7 +31,7 @@ std::string place(std::string prefix, std::string_view key) {
 
 Result<int> run_kv_import(const Invocation& call) {
   if (call.arguments[0].empty()) return refuse("Error! Empty DATA argument");
-  const auto data = read_data_argument(call.arguments[0], call.terminal);
+  const auto data = read_data_argument(call.arguments[0], call.terminal, SIZE_MAX);
   if (!data) return refuse("Error! " + data.error().message);
   const auto pairs = decode_file<std::vector<Pair>>(*data);
   if (!pairs) return fail("Cannot unmarshal data", pairs.error());
