@@ -56,12 +56,21 @@ std::string shell_word(std::string_view text) {
     return is_letter(c) || is_digit(c) || plain_marks.contains(c);
   });
   if (is_plain) return std::string(text);
-  std::string word = "'";
+  const bool needs_escapes = printable(text) != text;
+  std::string word = needs_escapes ? "$'" : "'";
   for (const char c : text) {
-    if (c == '\'') word += "'\\'";
-    word += c;
+    const auto byte = static_cast<unsigned char>(c);
+    if (needs_escapes && (byte < ' ' || byte > '~' || c == '\'' || c == '\\')) {
+      word += fmt::format("\\{:03o}", byte);
+    } else {
+      word += c == '\'' ? R"('\'')" : std::string(1, c);
+    }
   }
-  return printable(word + "'");
+  return word + "'";
+}
+
+std::string shell_operand(std::string_view text) {
+  return (text.starts_with('-') ? "-- " : "") + shell_word(text);
 }
 
 }  // namespace conclave

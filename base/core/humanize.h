@@ -23,6 +23,9 @@ std::string bytes_in_words(double bytes);
 std::string time_in_words(Nanos time);
 
 /// Quotes `text` as one shell word, unless it has no special characters.
+/// Control characters are written as in $'\011', so the word is safe to print.
 std::string shell_word(std::string_view text);
+/// Like shell_word(), for the first argument after the flags: "-x" becomes "-- -x".
+std::string shell_operand(std::string_view text);
 
 }  // namespace conclave

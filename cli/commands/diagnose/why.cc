@@ -209,7 +209,6 @@ class Inquiry {
  public:
   Inquiry(const AgentClient& client, std::string name)
       : client_(client.with_timeout(why_timeout)), name_(std::move(name)) {
-    context_.agent = client_.address();
     context_.now = system_clock().wall_now();
   }
 

@@ -383,10 +383,10 @@ std::string why_no_key(const std::string& key, const WhyContext& context) {
   if (last == nullptr || last->change != "delete") return "";
   const auto revision = parse_u64(last->id.substr(0, last->id.find('-')));
   return fmt::format(
-      "Key {} no longer exists: it was deleted {} ({}) by {}. To read its last value: `curl "
-      "'{}/v1/kv/{}?raw&at={}'`.",
-      printable(key), ago(*last, context), printable(last->time), author_of(*last), context.agent,
-      escape_path(key), revision.value_or(1) - 1);
+      "Key {} no longer exists: it was deleted {} ({}) by {}. To read its last value: "
+      "`conclave kv get -at={} {}`.",
+      printable(key), ago(*last, context), printable(last->time), author_of(*last),
+      revision.value_or(1) - 1, shell_operand(key));
 }
 
 std::string why_key(const KeyStory& story, const WhyContext& context) {
@@ -422,9 +422,9 @@ std::string why_key(const KeyStory& story, const WhyContext& context) {
           ? ""
           : fmt::format(" A lock delay of {} then applies.", format_duration(session.lock_delay));
   return fmt::format(
-      "{}{} on node {}. {}{} To force a release: `curl -X PUT {}/v1/session/destroy/{}`.", held,
+      "{}{} on node {}. {}{} To force a release: `conclave locks release -session={} {}`.", held,
       session.name.empty() ? "" : fmt::format(" (\"{}\")", printable(session.name)),
-      printable(session.node), until, delay, context.agent, entry.session);
+      printable(session.node), until, delay, entry.session, shell_operand(entry.key));
 }
 
 namespace {
@@ -462,7 +462,7 @@ std::string why_lock(const api::LockInfo& lock, const WhyContext& context) {
   }
   return fmt::format(
       "Lock {} is held by {}. {} To force a release: `conclave locks release -fence={} {}`.", name,
-      in_words(holders, 3), queue, lock.holders.front().fence, shell_word(lock.lock));
+      in_words(holders, 3), queue, lock.holders.front().fence, shell_operand(lock.lock));
 }
 
 }  // namespace conclave::cli

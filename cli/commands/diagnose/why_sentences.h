@@ -17,7 +17,6 @@ namespace conclave::cli {
 
 /// Context shared by all explanations.
 struct WhyContext {
-  std::string agent;                 ///< Agent address, used in suggested commands.
   Nanos now{};                       ///< Unix time.
   std::vector<HistoryEvent> events;  ///< Known events for the object, oldest first.
 };

@@ -145,7 +145,7 @@ TEST_F(WhyShell, key_shows_its_holder) {
             "Key backup/.lock is locked by session s-1 (\"Consul lock\") on node "
             "host-7. The session ends if it is not renewed within 15s, or serfHealth turns "
             "critical on host-7. A lock delay of 15s then applies. To force a release: "
-            "`curl -X PUT http://127.0.0.1:8500/v1/session/destroy/s-1`.\n");
+            "`conclave locks release -session=s-1 backup/.lock`.\n");
 }
 
 std::string event(const std::string& time, const std::string& rest) {
@@ -190,7 +190,7 @@ TEST_F(WhyShell, deleted_key_shows_the_deleter) {
                             event("10:05:00", R"("Kind":"kv","Change":"delete","By":"10.0.0.8")"));
   EXPECT_EQ(run({"why", "app/config"}), 0);
   EXPECT_TRUE(out().contains("was deleted ") && out().contains(" by 10.0.0.8.")) << out();
-  EXPECT_TRUE(out().contains("/v1/kv/app/config?raw&at=41'")) << out();
+  EXPECT_TRUE(out().contains("`conclave kv get -at=41 app/config`")) << out();
   answers("/v1/kv/app/config", R"([{"Key":"app/config"}])");
   answers("/v1/stream", event("10:00:00", R"("Kind":"kv","Change":"set","By":"10.0.0.7")"));
   EXPECT_EQ(run({"why", "app/config"}), 0);

@@ -33,7 +33,7 @@ TEST(ProblemReport, escapes_names) {
   Facts facts = healthy_facts();
   facts.state.failing_services = {{"a'; reboot; '\x1b[2J", 1, 1}};
   const api::Problem problem = evaluate(facts).problems.at(0);
-  EXPECT_EQ(problem.command, R"(conclave why 'a'\''; reboot; '\''\x1b[2J')");
+  EXPECT_EQ(problem.command, R"(conclave why $'a\047; reboot; \047\033[2J')");
   EXPECT_FALSE(problem.evidence.contains('\x1b'));
 }
 
