@@ -29,7 +29,7 @@ constexpr std::size_t name_bytes_max = 256;
 std::unexpected<Error> bad_join_token() {
   return fail(
       ErrorCode::denied,
-      "the join token is invalid or expired: create one with `conclave cluster join-token`");
+      "the join token is invalid or expired: run `conclave cluster join-token` on a server");
 }
 
 /// Consumes one use of the join token. Changes `security` only if there is something to write.

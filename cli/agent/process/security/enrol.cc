@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <thread>
 #include <utility>
@@ -161,15 +162,23 @@ Error combine_errors(std::vector<Error> errors) {
   return all;
 }
 
+std::string without_address(const std::string& text, const std::string& address) {
+  return text.starts_with(address) ? text.substr(address.size()) : text;
+}
+
 /// Tries each server in order, and stores the first certificate received.
 Task<Result<void>> enrol(Loop* loop, Enrollee self, EnrolRequest request,
                          std::vector<std::string> servers) {
   Result<daemon::EnrolReply> reply = fail(ErrorCode::io, "no servers are known");
   std::vector<Error> errors;
-  for (std::string& address : servers) {
-    reply = co_await request_certificate(loop, self, request, std::move(address));
+  std::set<std::string> refusals;  // Without addresses: servers that say the same are listed once.
+  for (const std::string& address : servers) {
+    reply = co_await request_certificate(loop, self, request, address);
     if (reply) break;
-    errors.push_back(reply.error());
+    if (reply.error().code != ErrorCode::denied ||
+        refusals.insert(without_address(reply.error().message, address)).second) {
+      errors.push_back(reply.error());
+    }
   }
   if (!reply && !errors.empty()) co_return std::unexpected(combine_errors(std::move(errors)));
   if (!reply) co_return std::unexpected(reply.error());
