@@ -35,6 +35,9 @@ enum class Permission : std::uint8_t {
   keyring_write,
   operator_read,
   operator_write,
+  /// For the state of something that acl:write changes: a command waits for the result of its
+  /// change.
+  operator_read_or_acl_write,
 };
 
 enum class Trait : std::uint8_t {
@@ -261,7 +264,8 @@ inline constexpr RouteRow rows[] = {
     {get, "/v1/operator/autopilot/state", control, operator_read, unrelayed, leader},
     {get, "/v1/operator/history", control, operator_read, unrelayed, extension, leader},
     {put, "/v1/operator/history", control, operator_write, fenced, extension, leader},
-    {get, "/v1/operator/backup", control, operator_read, unrelayed, extension, leader_unless_stale},
+    {get, "/v1/operator/backup", control, operator_read_or_acl_write, unrelayed, extension,
+     leader_unless_stale},
     {put, "/v1/operator/backup", control, acl_write, unfenced, extension, leader},
     {del, "/v1/operator/backup", control, acl_write, unfenced, extension, leader},
     {post, "/v1/operator/backup/snapshot", control, acl_write, unfenced, extension, leader},
@@ -281,11 +285,12 @@ inline constexpr RouteRow rows[] = {
     {get, "/v1/operator/feature-level", control, operator_read, unrelayed, extension},
     {put, "/v1/operator/feature-level", control, operator_write, unfenced, extension},
     {post, "/v1/operator/restore-plan", control, acl_write, unfenced, extension, BodyKind::archive},
-    {get, "/v1/operator/security", control, operator_read, unrelayed, extension, leader},
+    {get, "/v1/operator/security", control, operator_read_or_acl_write, unrelayed, extension,
+     leader},
     {put, "/v1/operator/security", control, acl_write, unfenced, extension, leader},
     {post, "/v1/operator/security/pass", control, acl_write, unfenced, extension, leader},
     {del, "/v1/operator/security/pass/", control, acl_write, unfenced, extension, leader},
-    {get, "/v1/operator/datacenters", control, operator_read, unrelayed, extension,
+    {get, "/v1/operator/datacenters", control, operator_read_or_acl_write, unrelayed, extension,
      leader_unless_stale},
     {del, "/v1/operator/datacenters/", control, operator_write, unfenced, extension, leader},
     {post, "/v1/operator/link-token", control, acl_write, unfenced, extension, leader},

@@ -60,20 +60,18 @@ std::optional<double> distance(const api::Coordinate& a, const api::Coordinate& 
 
 /// The name of this agent with -wan: <node>.<datacenter>.
 Result<std::string> own_wan_name(const AgentClient& client, const std::string& node) {
-  CONCLAVE_TRY_ASSIGN(const auto self, client.get<api::JsonValue>("/v1/agent/self"));
-  const api::JsonValue* config = self.find("Config");
-  const api::JsonValue* datacenter = config == nullptr ? nullptr : config->find("Datacenter");
-  const std::string* name = datacenter == nullptr ? nullptr : datacenter->if_string();
-  if (name == nullptr)
-    return fail(ErrorCode::corrupt, "the response of /v1/agent/self has no Datacenter");
-  return node + "." + *name;
+  // The agent's own datacenter comes first.
+  CONCLAVE_TRY_ASSIGN(const auto names,
+                      client.get<std::vector<std::string>>("/v1/catalog/datacenters"));
+  if (names.empty()) return fail(ErrorCode::corrupt, "the agent knows no datacenter");
+  return node + "." + names.front();
 }
 
 Result<int> run_rtt(const Invocation& call) {
   std::vector<std::string> nodes = call.arguments;
   const bool wan = call.flags.is_on("wan");
   if (nodes.size() == 1) {
-    auto own = call.client().node_name();
+    auto own = call.client().node_name_if_allowed();
     if (own && wan) own = own_wan_name(call.client(), *own);
     if (!own) return fail("Unable to look up agent info", own.error());
     nodes.push_back(std::move(*own));

@@ -57,6 +57,14 @@ void warn_of_few_servers(std::size_t servers, const api::JsonValue& self, std::o
                      servers, expected);
 }
 
+/// Without agent:read, the node's readiness stands in for its log index, and the result is null.
+Result<api::JsonValue> read_own_progress(const AgentClient& client) {
+  auto self = client.get<api::JsonValue>("/v1/agent/self");
+  if (self || !lacks_permission(self.error())) return self;
+  CONCLAVE_TRY(client.call_ok("GET", "/v1/agent/ready"));
+  return api::JsonValue();
+}
+
 Result<void> check_cluster_health(const AgentClient& client, std::ostream& err) {
   CONCLAVE_TRY_ASSIGN(const auto response, client.call("GET", "/v1/operator/autopilot/health"));
   // Autopilot reports an unhealthy cluster with status 429.
@@ -64,7 +72,7 @@ Result<void> check_cluster_health(const AgentClient& client, std::ostream& err) 
     return std::unexpected(unexpected_response(response));
   CONCLAVE_TRY_ASSIGN(const auto health, decode_answer<api::AutopilotHealth>(response.body));
   // Read the leader's index before our own, or a busy leader would always appear to be ahead.
-  CONCLAVE_TRY_ASSIGN(const auto self, client.get<api::JsonValue>("/v1/agent/self"));
+  CONCLAVE_TRY_ASSIGN(const auto self, read_own_progress(client));
   std::string why = missing(health, self);
   if (why.empty()) warn_of_few_servers(health.servers.size(), self, err);
   return why.empty() ? Result<void>() : fail(ErrorCode::unavailable, std::move(why));

@@ -68,6 +68,10 @@ constexpr EndpointPermission endpoint_permissions[] = {
 Result<void> check_whole(Permission permission, ServerContext& context,
                          const Requester& requester) {
   if (permission == none || permission == parts) return {};
+  if (permission == operator_read_or_acl_write) {
+    if (check_permission(context, requester, api::Resource::acl, api::Level::write)) return {};
+    permission = operator_read;
+  }
   const auto* const need =
       std::ranges::find(endpoint_permissions, permission, &EndpointPermission::permission);
   CONCLAVE_ASSERT(need != std::end(endpoint_permissions));

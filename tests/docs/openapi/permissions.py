@@ -50,5 +50,5 @@ def needed(method, path):
     if need in ("parts", "of_body", "of_each_row", "check_write"):
         text = next(text for start, text in PER_OBJECT if re.match(f"/v1/({start})", path))
         return text.format("read" if method == "GET" else "write")
-    resource, level = need.removeprefix("named_").split("_")
-    return f"`{resource}:{level}`"
+    choices = need.removeprefix("named_").split("_or_")
+    return " or ".join(f"`{choice.replace('_', ':')}`" for choice in choices)
