@@ -11,6 +11,7 @@
 #include <filesystem>
 
 #include "api/acl/built_in.h"
+#include "api/acl/token_advice.h"
 #include "api/codec/writer.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
@@ -22,21 +23,15 @@
 namespace conclave::cli {
 namespace {
 
-constexpr std::size_t app_name_bytes_max = 63;  // A DNS label.
 constexpr std::size_t token_file_bytes_max = 256;
 constexpr std::string_view app_session_rule = "session_prefix \"\" { policy = \"write\" }\n";
 
 Result<void> check_app_name(std::string_view name) {
-  const auto is_alphanumeric = [](char c) { return is_letter(c) || is_digit(c); };
-  if (name.empty() || name.size() > app_name_bytes_max || !is_alphanumeric(name.front()) ||
-      !std::ranges::all_of(name,
-                           [&](char c) { return is_alphanumeric(c) || c == '-' || c == '_'; })) {
-    return refuse(fmt::format(
-        "{} is not a name: use a letter or digit, then up to {} letters, digits, '-' or '_'",
-        in_quotes(name), app_name_bytes_max - 1));
-  }
+  if (api::is_app_name(name)) return {};
   if (equal_ignoring_case(name, "consul")) return refuse("\"consul\" is the servers' own service");
-  return {};
+  return refuse(fmt::format(
+      "{} is not a name: use a letter or digit, then up to {} letters, digits, '-' or '_'",
+      in_quotes(name), api::app_name_bytes_max - 1));
 }
 
 /// Fair locks, once jobs and queues follow the rules for keys.

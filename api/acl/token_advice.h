@@ -1,0 +1,29 @@
+#pragma once
+
+/// Tells a client that was denied how to get a suitable token. Pure.
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+namespace conclave::api {
+
+inline constexpr std::string_view read_only_token_command =
+    "conclave acl token create -policy-name builtin/global-read-only";
+
+inline constexpr std::size_t app_name_bytes_max = 63;  ///< A DNS label.
+/// Whether `acl token app` accepts the name.
+bool is_app_name(std::string_view name);
+
+/// The sentence that recommends `command`.
+std::string token_advice(std::string_view command);
+
+/// The advice for one permission, such as "key" and "write". `quoted_name` is as from in_quotes().
+std::string permission_advice(std::string_view resource, std::string_view level,
+                              std::string_view quoted_name);
+
+/// The advice for the body of a 403, or "" if it names neither a permission nor an unknown token.
+/// The text is the only source, because Consul and earlier releases send nothing else.
+std::string denial_advice(std::string_view body);
+
+}  // namespace conclave::api
