@@ -53,6 +53,14 @@ api::SharedGrant make_grant(std::string accessor_id, const std::vector<api::Rule
       api::Grant{.accessor_id = std::move(accessor_id), .permissions = {rules, api::Level::deny}});
 }
 
+/// Only this agent knows the grant, so its rule for services covers only the local instances.
+api::SharedGrant host_grant(const std::string& node) {
+  constexpr api::Level write = api::Level::write;
+  return make_grant("host:" + node, {{api::Resource::agent, false, node, write},
+                                     {api::Resource::node, false, node, write},
+                                     {api::Resource::service, true, "", write}});
+}
+
 bool is_denied(const Result<api::SharedGrant>& grant) {
   return !grant && grant.error().code == ErrorCode::denied;
 }
@@ -92,6 +100,7 @@ void Grants::reconfigure(GrantOptions options) {
 Task<Result<api::SharedGrant>> Grants::of(std::string secret) {
   if (!is_on()) co_return api::unlimited_grant();
   if (tokens_.is_recovery(secret)) co_return recovery_;
+  if (tokens_.is_host(secret)) co_return host_grant(options_.node);
   std::string key = sha256(secret);
   const auto cached = cache_.find(key);
   const bool is_good = cached != cache_.end() && clock_.boot_now() < cached->second.good_until;

@@ -8,6 +8,7 @@
 #include "api/codec/writer.h"
 #include "base/core/hash.h"
 #include "base/run/file.h"
+#include "base/run/random.h"
 
 namespace conclave::agent {
 
@@ -44,6 +45,7 @@ std::optional<TokenUse> token_use_named(std::string_view name) {
 
 OwnTokens::OwnTokens(const AccessOptions& options, std::string file)
     : file_(std::move(file)),
+      host_secret_("host-" + random_uuid()),
       is_on_(options.enabled),
       is_persisted_(options.token_persistence),
       configured_(options.tokens) {}
@@ -98,6 +100,11 @@ bool OwnTokens::is_recovery(std::string_view secret) const {
   const std::string recovery = find(TokenUse::agent_recovery);
   // Compares hashes so that the timing reveals nothing about the secret.
   return !recovery.empty() && sha256(recovery) == sha256(secret);
+}
+
+bool OwnTokens::is_host(std::string_view secret) const {
+  // Other tokens are shorter, so their requests compute no hash.
+  return secret.size() == host_secret_.size() && sha256(secret) == sha256(host_secret_);
 }
 
 Result<void> OwnTokens::set(TokenUse use, std::string secret) {

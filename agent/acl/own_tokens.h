@@ -32,6 +32,9 @@ class OwnTokens {
   std::string secret_for(TokenUse use) const;
   /// True for the agent recovery token, which works without servers.
   bool is_recovery(std::string_view secret) const;
+  /// The token of the host socket's requests. It never leaves this process.
+  const std::string& host_secret() const { return host_secret_; }
+  bool is_host(std::string_view secret) const;
 
   /// Sets a token; "" clears it. Fails if the change cannot be persisted.
   Result<void> set(TokenUse use, std::string secret);
@@ -42,6 +45,7 @@ class OwnTokens {
   Result<void> save() const;
 
   const std::string file_;
+  const std::string host_secret_;
   std::atomic<bool> is_on_;
   mutable std::mutex mutex_;  ///< Guards the members below.
   bool is_persisted_;

@@ -160,7 +160,7 @@ void mark_filtered(api::Response& response, const CallerRequest& request, bool f
 }
 
 std::string token_to_store(AgentContext& context, const CallerRequest& request) {
-  if (!is_access_on(context)) return {};
+  if (!is_access_on(context) || context.access->tokens().is_host(request.token)) return {};
   const bool is_default = request.token == context.access->tokens().secret_for(TokenUse::standard);
   return is_default ? std::string() : request.token;
 }

@@ -72,7 +72,7 @@ bool may_see(const api::Grant& caller, const api::HealthCheck& check);
 void mark_filtered(api::Response& response, const CallerRequest& request, bool filtered);
 
 /// Returns the request's token, to store with an object that the request creates. Returns "" if
-/// access control is off, or for the agent's default token, which may be replaced later.
+/// access control is off, for the host socket, or for the default token, which may be replaced.
 std::string token_to_store(AgentContext& context, const CallerRequest& request);
 /// With access control on, a registration stores the request's token and ignores any token in the
 /// body.

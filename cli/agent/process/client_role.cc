@@ -9,6 +9,7 @@
 
 #include "agent/acl/client_names.h"
 #include "agent/acl/default_token.h"
+#include "agent/acl/host_socket.h"
 #include "agent/dns/link_directory.h"
 #include "agent/http/event_cutoff.h"
 #include "agent/http/forward.h"
@@ -46,6 +47,7 @@ class ClientProblems {
   ClientProblems(const RoleParts& parts, agent::Link& link, const agent::ClientNames& names);
 
   void add_route(api::Router& router, AgentPart& agent);
+  void set_sync_problem(const std::string& why) { sync_problem_ = why; }
 
  private:
   Task<api::ProblemReport> examine();
@@ -57,6 +59,8 @@ class ClientProblems {
   const Clock& clock_;
   agent::Link& link_;
   const agent::ClientNames& names_;
+  const agent::OwnTokens& tokens_;
+  std::string sync_problem_;  ///< Why the agent cannot update the catalog; "" = it can.
   daemon::problems::NodeSampler sampler_;
   daemon::problems::Monitor monitor_;
 };
@@ -71,6 +75,7 @@ ClientProblems::ClientProblems(const RoleParts& parts, agent::Link& link,
       clock_(parts.clock),
       link_(link),
       names_(names),
+      tokens_(parts.tokens),
       sampler_(node_name_, parts.metrics, parts.clock, ProcessFacts(parts.config, parts.tls)),
       monitor_(parts.jobs, node_name_, false, [this] { return examine(); }) {}
 
@@ -81,6 +86,12 @@ Task<api::ProblemReport> ClientProblems::examine() {
                                 .is_server = false,
                                 .nodes = {sampler_.sample()}};
   if (!link_.is_connected()) facts.cut_off = link_.why_no_server();
+  if (link_.is_connected() && !sync_problem_.empty()) {
+    // The leader reports this too, but only to operators.
+    api::SecurityReport& security = facts.security.emplace();
+    security.step = "closed";
+    security.nodes = {{.name = node_name_, .status = "alive", .sync_problem = sync_problem_}};
+  }
   for (api::CrowdedPool& pool : facts.nodes.front().crowded_pools)
     pool.client = co_await accessor_of(pool.client);
   co_return daemon::problems::evaluate(facts);
@@ -89,7 +100,7 @@ Task<api::ProblemReport> ClientProblems::examine() {
 /// Returns the AccessorID of a client with a token, if a server knows it, or else its name.
 Task<std::string> ClientProblems::accessor_of(std::string client) {
   std::string token = names_.token_of(client);
-  if (token.empty() || !link_.reaches_leader()) co_return client;
+  if (token.empty() || tokens_.is_host(token) || !link_.reaches_leader()) co_return client;
   api::Request request = api::make_request(api::Method::get, "/v1/acl/token/self");
   request.set_header("x-consul-token", std::move(token));
   const api::Response response = co_await link_.call(std::move(request));
@@ -109,11 +120,14 @@ void ClientProblems::add_route(api::Router& router, AgentPart& agent) {
 
 Task<api::Response> ClientProblems::answer(AgentPart* agent, api::Request request) {
   if (auto* entry = std::exchange(request.audit, nullptr)) entry->is_forwarded = true;
+  const std::string token(api::token_of(request));
+  // To the servers, a client of the host socket is a client without a token.
+  const bool is_host = tokens_.is_host(token);
+  if (is_host) request.set_header("x-consul-token", tokens_.secret_for(agent::TokenUse::standard));
   const std::string datacenter(request.parameter("dc").value_or(""));
   if (!datacenter.empty() && datacenter != datacenter_) {
     co_return co_await link_.call(std::move(request));
   }
-  const std::string token(api::token_of(request));
   std::optional<api::Response> response;
   if (link_.is_connected()) response = co_await link_.call(request);
   auto own = co_await monitor_.report();
@@ -128,6 +142,7 @@ Task<api::Response> ClientProblems::answer(AgentPart* agent, api::Request reques
     auto decoded = api::decode_body<api::ProblemReport>(*json);
     if (!decoded) co_return api::error_response(decoded.error());
     report = std::move(*decoded);
+    if (is_host) daemon::problems::narrow_to_agent(report);
   }
   if (!co_await agent->may_read_agent(token)) {
     std::erase_if(own->problems, std::not_fn(daemon::problems::is_public));
@@ -155,6 +170,11 @@ constexpr dns::ViewLimits view_limits{
 
 /// Each watch is also one of the agent's open calls.
 constexpr xds::Limits agent_xds_limits{.watches_max = 3'000};
+
+/// True in a cluster from `cluster init` or `cluster secure`. Root's maintenance needs that token.
+bool has_node_token(const AgentConfig& config) {
+  return config.acl.enabled && config.acl.tokens.contains(agent::TokenUse::own);
+}
 
 class ClientRole final : public Role {
  public:
@@ -193,6 +213,8 @@ class ClientRole final : public Role {
                                      router_};
   agent::DefaultToken default_token_;
   api::HttpServer server_;
+  agent::HostSocket host_socket_;
+  const bool starts_with_node_token_;
   std::optional<xds::Port> grpc_port_;
   Loop dns_loop_{"dns"};
   dns::LinkDirectory dns_directory_;
@@ -222,6 +244,9 @@ ClientRole::ClientRole(RoleParts parts, agent::ServerList servers,
                     parts.config.datacenter),
       default_token_(parts.tokens, recent_events_),
       server_(parts.main, http_limits(parts.config), default_token_, parts.metrics),
+      host_socket_(parts.main, parts.identity.data_dir, parts.tokens, default_token_,
+                   parts.metrics),
+      starts_with_node_token_(has_node_token(parts.config)),
       dns_directory_(
           parts.main, dns_loop_, parts.clock, client_.link(),
           {.node = parts.config.node_name,
@@ -246,8 +271,10 @@ ClientRole::ClientRole(RoleParts parts, agent::ServerList servers,
 
 void ClientRole::connect(AgentPart& agent) {
   client_.security().connect([at = &agent] { return run_on(at->loop(), at->follow_cluster()); });
-  agent.on_sync_problem(
-      [this](const std::string& why) { client_.security().set_sync_problem(why); });
+  agent.on_sync_problem([this](const std::string& why) {
+    client_.security().set_sync_problem(why);
+    problems_.set_sync_problem(why);
+  });
   agent.add_routes(router_);
   problems_.add_route(router_, agent);
   client_.link().on_reached([at = &agent] { at->sync_soon(); });
@@ -255,6 +282,7 @@ void ClientRole::connect(AgentPart& agent) {
 }
 
 void ClientRole::serve(std::vector<HttpSocket> sockets) {
+  if (starts_with_node_token_) host_socket_.open();
   add(std::move(sockets));
   dns_.start();
 }
@@ -270,6 +298,7 @@ Task<void> ClientRole::stop_fronts(Nanos grace) {
   co_await dns_.stop();
   if (grpc_port_) co_await grpc_port_->stop(grace);
   forwarding_.locks.stop();
+  co_await host_socket_.stop(grace);
   co_await server_.stop(grace);
   co_await forwarding_.locks.settle(grace);
 }
@@ -279,8 +308,9 @@ void ClientRole::reconfigure(const AgentConfig& config) {
   CONCLAVE_ASSERT_WHY(options.has_value(), "the router options were already validated");
   dns_.reconfigure(config.dns);
   main_.post([this, options = *options, limits = http_limits(config),
-              zone = config.local.locality.zone,
+              zone = config.local.locality.zone, is_secured = has_node_token(config),
               xds_options = xds::Options{config.dns, config.acl.enabled}] {
+    if (is_secured) host_socket_.open();
     forwarding_.zone = zone;
     router_.reconfigure(options);
     client_.link().translate_addresses(options.translate_addresses);

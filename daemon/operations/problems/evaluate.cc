@@ -7,6 +7,7 @@
 #include <array>
 #include <chrono>
 
+#include "api/acl/token_advice.h"
 #include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "base/core/utc.h"
@@ -70,7 +71,7 @@ std::string fill_in(std::string_view text, const Case& about, bool is_agent,
   fmt::dynamic_format_arg_store<fmt::format_context> values;
   values.push_back(quote(about.object));
   for (const std::string& value : about.values) values.push_back(quote(value));
-  const std::string word = shell_word(about.object);
+  const std::string word = shell_operand(about.object);
   const std::string unit = is_agent ? "conclave-agent" : "conclave-server";
   const std::string role = is_agent ? "client" : "server";
   values.push_back(fmt::arg("word", word));
@@ -78,6 +79,19 @@ std::string fill_in(std::string_view text, const Case& about, bool is_agent,
   values.push_back(fmt::arg("role", role));
   return fmt::vformat(text, values);
 }
+
+/// A command would take an object whose name begins with '-' for a flag.
+std::string command_pattern(const Rule& rule, const Case& about) {
+  std::string pattern(about.command.empty() ? rule.command : about.command);
+  const std::size_t at = pattern.find(" {0}");
+  // The name of a datacenter is the value of a flag.
+  if (about.object.starts_with('-') && at != std::string::npos && rule.kind != Kind::datacenter)
+    pattern.insert(at, " --");
+  return pattern;
+}
+
+/// Servers of all releases give this command to a lack of permission, and to no other problem.
+constexpr std::string_view set_token_command = "export CONSUL_HTTP_TOKEN=SECRET";
 
 api::Problem problem_without_object(const Rule& rule) {
   const bool is_critical = rule.severity == Severity::critical;
@@ -98,8 +112,7 @@ api::Problem problem_of(const Rule& rule, const Case& about, const Facts& facts)
   const bool is_agent = kind == Kind::node && is_client_agent(facts, about.object);
   problem.evidence = fill_in(rule.evidence, about, is_agent, printable);
   problem.remedy = fill_in(rule.remedy, about, is_agent, printable);
-  problem.command =
-      fill_in(about.command.empty() ? rule.command : about.command, about, is_agent, shell_word);
+  problem.command = fill_in(command_pattern(rule, about), about, is_agent, shell_word);
   if (kind == Kind::node && is_host_command(problem.command)) {
     problem.remedy += fmt::format("{}Run the command on {}.", problem.remedy.empty() ? "" : " ",
                                   printable(about.object));
@@ -190,8 +203,9 @@ api::Problem lack_of_permission(std::string_view what, std::string_view permissi
           .kind = std::string(kinds[std::to_underlying(Kind::cluster)].name),
           .since = std::move(since),
           .evidence = fmt::format("{} could not be checked: the token lacks permission.", what),
-          .remedy = fmt::format("Use a token with {}.", permission),
-          .command = "export CONSUL_HTTP_TOKEN=SECRET"};
+          .remedy = fmt::format("Use a token with {}. {}", permission,
+                                api::token_advice(api::read_only_token_command)),
+          .command = std::string(set_token_command)};
 }
 
 api::ProblemReport visible_to(const api::Grant* grant, api::ProblemReport report) {
@@ -219,6 +233,16 @@ api::ProblemReport visible_to(const api::Grant* grant, api::ProblemReport report
   report.problems.push_back(lack_of_permission("The servers, backups and datacenters",
                                                "operator:read", report.checked_at));
   return report;
+}
+
+void narrow_to_agent(api::ProblemReport& report) {
+  const auto is_hidden_part = [](const api::Problem& one) {
+    return one.command == set_token_command;
+  };
+  if (std::erase_if(report.problems, is_hidden_part) == 0) return;
+  report.servers = 0;
+  report.notes.emplace_back(
+      "To check the whole cluster, run `conclave doctor` as root on a server.");
 }
 
 void Ledger::date(api::ProblemReport& report, bool is_complete) {

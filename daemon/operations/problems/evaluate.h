@@ -31,6 +31,9 @@ api::Problem lack_of_permission(std::string_view what, std::string_view permissi
                                 std::string since);
 /// Returns the report as a client with `grant` may see it. nullptr = it may read nothing.
 api::ProblemReport visible_to(const api::Grant* grant, api::ProblemReport report);
+/// Root on an agent asks about that host. If a server has hidden parts of the report, this turns
+/// that from a problem into a note, and sets `servers` to 0.
+void narrow_to_agent(api::ProblemReport& report);
 
 /// Remembers since when each problem has been reported.
 class Ledger {

@@ -163,7 +163,8 @@ class Restores(SecuredRecovery):
 
 class Identities(SecuredRecovery):
     def copy_of_the_agent(self):
-        shutil.copytree(self.agent.data_dir, self.scratch / "copy")
+        shutil.copytree(self.agent.data_dir, self.scratch / "copy",
+                        ignore=shutil.ignore_patterns("host.sock"))
         copy = self.add_agent(self.scratch / "copy")
         copy.extra.update(advertise_addr="127.0.0.12", leave_on_terminate=True)
         return copy

@@ -1,0 +1,44 @@
+#pragma once
+
+/// Serves the host socket (api/acl/host_socket.h). The file's mode admits only root and the agent's
+/// own user, so no secret is stored or sent. Main thread.
+
+#include <string>
+
+#include "agent/acl/own_tokens.h"
+#include "api/http/server.h"
+
+namespace conclave::agent {
+
+class HostSocket final : public api::HttpServer::Handler {
+ public:
+  /// References must outlive this object.
+  HostSocket(Loop& loop, std::string data_dir, const OwnTokens& tokens,
+             api::HttpServer::Handler& next, Metrics& metrics);
+
+  /// Starts to listen, unless it already does or has stopped. A failure is only logged.
+  void open();
+  /// Closes the socket, and removes its file.
+  Task<void> stop(Nanos grace);
+
+  /// Gives OwnTokens::host_secret() to the requests of `maint`, `reload`, `doctor` and `monitor`.
+  /// Other requests pass unchanged, as on the HTTP port.
+  Task<api::Response> handle(api::Request&& request) override;
+  std::uint64_t body_limit(const api::Request&) const override { return 0; }
+  api::Response body_too_large(const api::Request& head,
+                               std::uint64_t declared_bytes) const override;
+
+ private:
+  enum class State : std::uint8_t { closed, open, stopped };  ///< It never goes back.
+
+  Result<int> listen() const;
+  std::string path() const;
+
+  const std::string data_dir_;
+  const OwnTokens& tokens_;
+  api::HttpServer::Handler& next_;
+  api::HttpServer server_;
+  State state_ = State::closed;
+};
+
+}  // namespace conclave::agent
