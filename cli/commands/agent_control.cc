@@ -33,9 +33,9 @@ int run_reload_in_unit(const Invocation& call, const std::string& pid) {
 
 Result<int> run_reload(const Invocation& call) {
   if (const auto pid = call.flags.value("pid")) return run_reload_in_unit(call, *pid);
-  CONCLAVE_TRY_ASSIGN(
-      const auto response,
-      in_context("Error reloading", call.client().call_ok("PUT", "/v1/agent/reload")));
+  CONCLAVE_TRY_ASSIGN(const auto response,
+                      in_context("Error reloading",
+                                 call.client().as_host_owner().call_ok("PUT", "/v1/agent/reload")));
   return show_reloaded(call, response.header("x-conclave-warning"));
 }
 

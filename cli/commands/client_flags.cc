@@ -1,5 +1,6 @@
 #include "cli/commands/client_flags.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -9,23 +10,27 @@
 #include <chrono>
 #include <climits>
 #include <filesystem>
-#include <fstream>
 #include <memory>
 #include <ostream>
+#include <sstream>
 #include <utility>
 
+#include "api/acl/host_socket.h"
+#include "api/acl/token_advice.h"
 #include "api/codec/encoding.h"
 #include "api/http/reason_header.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/run/file.h"
 #include "cli/commands/acl/admin_access.h"
+#include "cli/commands/acl/token_file.h"
 
 namespace conclave::cli {
 namespace {
 
 /// Longer answers are refused rather than cut: half a list is a wrong list.
 constexpr std::uint64_t answer_bytes_max = std::uint64_t{1} << 30;
+constexpr Nanos host_probe_timeout = std::chrono::seconds(10);
 
 ErrorCode code_of_status(int status, Reason reason, Retries retries) {
   using enum ErrorCode;
@@ -42,6 +47,14 @@ ErrorCode code_of_status(int status, Reason reason, Retries retries) {
     if (known == status) return code;
   }
   return status < 500 ? bad_request : failed;
+}
+
+Error error_of_response(const api::ClientResponse& response, Retries retries) {
+  const std::string_view body = trim_spaces(response.body);
+  const Reason reason = api::reason_of(response.header("x-conclave-reason"), body);
+  return {code_of_status(response.status, reason, retries),
+          fmt::format("Unexpected response code: {} ({})", response.status, printable(body)),
+          reason};
 }
 
 std::optional<std::string> variable(const Terminal& terminal, std::string_view name) {
@@ -85,15 +98,6 @@ Result<TlsOptions> read_tls_options(const ParsedFlags& flags, const Terminal& te
   return options;
 }
 
-Result<std::string> read_token_file(const std::string& path) {
-  std::ifstream in(path);
-  std::string text;
-  // Unlike a stream iterator, get() throws no exception after a read error.
-  for (char c = 0; in.get(c);) text += c;
-  if (!in.eof()) return fail(ErrorCode::io, "cannot read the token file " + path);
-  return std::string(trim_spaces(api::without_byte_order_mark(text)));
-}
-
 /// In this order: -token-file, -token, CONSUL_HTTP_TOKEN_FILE, CONSUL_HTTP_TOKEN.
 Result<void> read_token(const ParsedFlags& flags, const Terminal& terminal,
                         ClientOptions& options) {
@@ -102,7 +106,7 @@ Result<void> read_token(const ParsedFlags& flags, const Terminal& terminal,
     file = variable(terminal, "HTTP_TOKEN_FILE").value_or("");
   options.token = setting(flags, terminal, "token", "HTTP_TOKEN");
   if (file.empty()) return {};
-  CONCLAVE_TRY_ASSIGN(std::string secret, read_token_file(file));
+  CONCLAVE_TRY_ASSIGN(std::string secret, read_token_file(file, terminal.err));
   if (!secret.empty() || flags.value("token-file")) options.token = std::move(secret);
   options.token_file = std::make_shared<TokenFile>(std::move(file), options.token);
   return {};
@@ -164,9 +168,9 @@ std::string escape(std::string_view text, std::string_view also_plain) {
 std::string TokenFile::current() {
   const std::scoped_lock lock(mutex_);
   if (std::error_code error; !std::filesystem::is_regular_file(path_, error)) return last_;
-  std::string token = read_token_file(path_).value_or("");
-  const bool is_one_line = std::ranges::none_of(token, [](unsigned char c) { return c < ' '; });
-  if (!token.empty() && is_one_line) last_ = std::move(token);
+  std::ostringstream flaw;
+  auto token = read_token_file(path_, flaw);
+  if (token && flaw.view().empty()) last_ = std::move(*token);
   return last_;
 }
 
@@ -210,7 +214,7 @@ Result<ClientOptions> read_client_options(const ParsedFlags& flags, const Termin
   if (terminal.environment("CONCLAVE_DATA_DIR") && !has_no_token)
     return fail("cannot use the admin token of CONCLAVE_DATA_DIR", access.error());
   if (access.error().code == ErrorCode::corrupt) terminal.err << access.error().message << "\n";
-  options.admin_data_dir.clear();
+  options.host_data_dir = std::exchange(options.admin_data_dir, "");
   return options;
 }
 
@@ -229,6 +233,19 @@ ClientOptions AgentClient::current_options() const {
   if (options.token_file) options.token = options.token_file->current();
   if (options.admin_data_dir.empty()) return options;
   return with_admin_access(options).value_or(options);
+}
+
+AgentClient AgentClient::as_host_owner() const {
+  if (options_.host_data_dir.empty()) return *this;
+  auto directory = open_file(options_.host_data_dir, O_PATH | O_DIRECTORY);
+  if (!directory) return *this;
+  const std::string path = api::host_socket_path(directory->get());
+  if (!path_exists(path)) return *this;
+  AgentClient host = *this;
+  host.data_dir_ = std::make_shared<Descriptor>(std::move(*directory));
+  host.options_.base_url = "unix://" + path;
+  // An agent that was killed leaves the file behind.
+  return host.with_timeout(host_probe_timeout).call("GET", "/v1/agent/live") ? host : *this;
 }
 
 std::string AgentClient::token_in_file() const {
@@ -334,12 +351,17 @@ Error no_response(std::string_view url, const Error& cause) {
   return error;
 }
 
+Error with_token_advice(Error error, std::string_view advice) {
+  if (!advice.empty())
+    error.message +=
+        fmt::format(". {} Save its secret to a file, and set CONSUL_HTTP_TOKEN_FILE", advice);
+  return error;
+}
+
 Error unexpected_response(const api::ClientResponse& response, Retries retries) {
-  const std::string_view body = trim_spaces(response.body);
-  const Reason reason = api::reason_of(response.header("x-conclave-reason"), body);
-  return {code_of_status(response.status, reason, retries),
-          fmt::format("Unexpected response code: {} ({})", response.status, printable(body)),
-          reason};
+  return with_token_advice(
+      error_of_response(response, retries),
+      response.status == 403 ? api::denial_advice(trim_spaces(response.body)) : "");
 }
 
 bool is_rejection(const Error& error) {
@@ -354,8 +376,11 @@ bool lacks_permission(const Error& error) {
 Result<api::ClientResponse> AgentClient::call_ok(const std::string& method, const std::string& path,
                                                  std::vector<Query> query, std::string body) const {
   auto response = call(method, path, std::move(query), std::move(body));
-  if (response && response->status != 200) return std::unexpected(unexpected_response(*response));
-  return response;
+  if (!response || response->status == 200) return response;
+  // These routes also say "ACL not found" of the object that was asked for.
+  const Error plain = error_of_response(*response, Retries::no);
+  const bool is_ambiguous = path.starts_with("/v1/acl/") && plain.reason == Reason::token_not_found;
+  return std::unexpected(is_ambiguous ? plain : unexpected_response(*response));
 }
 
 Result<std::string> AgentClient::expect_ok(const std::string& method, const std::string& path,

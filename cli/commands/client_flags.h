@@ -14,6 +14,7 @@
 #include "api/codec/reader.h"
 #include "base/core/result.h"
 #include "base/net/tls/tls_context.h"
+#include "base/run/file.h"
 #include "cli/commands/flags.h"
 #include "cli/commands/terminal.h"
 
@@ -48,6 +49,8 @@ struct ClientOptions {
   /// with it. The secret never appears in `token`, so no command can hand it to another program.
   std::string admin_data_dir = {};
   std::shared_ptr<TokenFile> token_file = {};  ///< The source of `token`, or null.
+  /// The data directory in which AgentClient::as_host_owner() looks for a host socket, or "".
+  std::string host_data_dir = {};
 };
 
 /// The flags that read_client_options() reads.
@@ -79,8 +82,10 @@ enum class Retries { no, yes };
 /// Converts a response with an unexpected status to an error. The code follows the status: one
 /// without a code of its own is `bad_request` below 500, and `failed` otherwise. With retries, 429
 /// and 5xx are `unavailable`, unless the datacenter is unknown, and 409 is `exists`. No other
-/// function derives a code or a Reason from a response.
+/// function derives a code or a Reason from a response. A denial ends with advice on tokens.
 Error unexpected_response(const api::ClientResponse& response, Retries retries = Retries::no);
+/// Appends advice from api/acl/token_advice.h, unless that is "", and how to pass the token.
+Error with_token_advice(Error error, std::string_view advice);
 /// Converts the failure of a request to `url` to ErrorCode::io. Over HTTPS an agent cannot say why
 /// it closes a connection, so the message names the limit that may be the cause.
 Error no_response(std::string_view url, const Error& cause);
@@ -118,6 +123,10 @@ class AgentClient {
     client.options_.datacenter = std::move(datacenter);
     return client;
   }
+
+  /// Returns a client of the host socket (api/acl/host_socket.h) if an agent answers there, or else
+  /// a copy of this one. Its requests are valid only while it exists.
+  AgentClient as_host_owner() const;
 
   /// Returns a client whose requests fail after `timeout`.
   AgentClient with_timeout(Nanos timeout) const {
@@ -182,8 +191,7 @@ class AgentClient {
     if (!found && found.error().code == ErrorCode::not_found) return T{};
     return found;
   }
-  /// The name of the agent's node. Commands ask for it first, to find out whether an agent is
-  /// there.
+  /// The name of the agent's node. This needs agent:read, so no command may depend on it.
   Result<std::string> node_name() const;
   /// The same, or this host's name if the token may not read the agent.
   Result<std::string> node_name_if_allowed() const;
@@ -194,6 +202,7 @@ class AgentClient {
 
   Terminal& terminal_;
   ClientOptions options_;
+  std::shared_ptr<Descriptor> data_dir_;  ///< The host socket's address refers to it.
   std::shared_ptr<bool> is_quiet_ = std::make_shared<bool>(false);  ///< About empty lists.
 };
 

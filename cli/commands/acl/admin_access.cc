@@ -101,8 +101,13 @@ const DeclaredCommand token_admin_command({
 }  // namespace
 
 std::string own_data_dir(const Terminal& terminal) {
-  return terminal.environment("CONCLAVE_DATA_DIR")
-      .value_or(::geteuid() == 0 ? "/var/lib/conclave" : "");
+  if (auto named = terminal.environment("CONCLAVE_DATA_DIR")) return std::move(*named);
+  if (::geteuid() != 0) return "";
+  const std::string usual = "/var/lib/conclave";
+  // Only a host that `cluster init` or `cluster join` has set up elsewhere loads its configuration.
+  const bool is_elsewhere = !path_exists(usual + "/security") && terminal.check_configuration &&
+                            path_exists("/etc/conclave/cluster.hcl");
+  return is_elsewhere ? terminal.check_configuration("/etc/conclave").value_or(usual) : usual;
 }
 
 Result<ClientOptions> with_admin_access(ClientOptions options) {

@@ -10,7 +10,7 @@
 
 namespace conclave::cli {
 
-/// Returns CONCLAVE_DATA_DIR, or the packages' data directory for root, or else "". The service's
+/// Returns CONCLAVE_DATA_DIR, or this host's data directory for root, or else "". The service's
 /// own user gets no default, because its check scripts and watch handlers are not administrators.
 std::string own_data_dir(const Terminal& terminal);
 

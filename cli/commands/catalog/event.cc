@@ -1,6 +1,8 @@
 #include <re2/re2.h>
 
+#include "api/acl/token_advice.h"
 #include "api/model/event.h"
+#include "base/core/printable.h"
 #include "cli/commands/command.h"
 
 namespace conclave::cli {
@@ -24,15 +26,24 @@ std::string trouble(const ParsedFlags& flags) {
 Result<int> run_event(const Invocation& call) {
   const std::string wrong = trouble(call.flags);
   if (!wrong.empty()) return refuse(wrong);
-  CONCLAVE_TRY(in_context("Error querying Consul agent", call.client().node_name()));
   std::vector<AgentClient::Query> query;
   for (const char* name : {"node", "service", "tag"}) {
     const std::string expression = call.flags.text(name);
     if (!expression.empty()) query.push_back({name, expression});
   }
   const std::string payload = call.arguments.empty() ? "" : call.arguments.front();
-  const auto event = call.client().ask<api::UserEvent>(
-      "PUT", "/v1/event/fire/" + escape_path(*call.flags.value("name")), std::move(query), payload);
+  // An agent that stands still must not keep a command from cron waiting for ever.
+  auto event =
+      call.client()
+          .with_timeout(std::chrono::minutes(1))
+          .ask<api::UserEvent>("PUT", "/v1/event/fire/" + escape_path(*call.flags.value("name")),
+                               std::move(query), payload);
+  if (!event && lacks_permission(event.error())) {
+    // As in Consul, this denial does not name the permission.
+    event.error() = with_token_advice(
+        event.error(),
+        api::permission_advice("event", "write", in_quotes(call.flags.text("name"))));
+  }
   if (!event) return fail("Error firing event", event.error());
   call.out << "Event ID: " << event->id << "\n";
   return exit_ok;

@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::string_view node_check = "_node_maintenance";
 constexpr std::string_view service_check_prefix = "_service_maintenance:";
+/// An agent that stands still must not keep a deployment waiting for ever.
+constexpr Nanos maint_timeout = std::chrono::minutes(1);
 
 /// What is wrong with the flags, "" when nothing is.
 std::string_view contradiction_in(const ParsedFlags& flags) {
@@ -26,13 +28,12 @@ std::string_view contradiction_in(const ParsedFlags& flags) {
   return "";
 }
 
-Result<int> list_maintenance(Terminal& terminal, const AgentClient& client,
-                             const std::string& node) {
+Result<int> list_maintenance(Terminal& terminal, const AgentClient& client) {
   const auto checks = client.get<std::map<std::string, api::HealthCheck>>("/v1/agent/checks");
   if (!checks) return fail("Error getting checks", checks.error());
   for (const auto& [id, check] : *checks) {
     if (id == node_check) {
-      terminal.out << "Node:\n  Name:   " << printable(node) << "\n";
+      terminal.out << "Node:\n  Name:   " << printable(check.node) << "\n";
     } else if (id.starts_with(service_check_prefix)) {
       terminal.out << "Service:\n  ID:     " << printable(check.service_id) << "\n";
     } else {
@@ -78,11 +79,10 @@ Result<int> change(Terminal& terminal, const AgentClient& client, const ParsedFl
 Result<int> run_maint(const Invocation& call) {
   const std::string_view wrong = contradiction_in(call.flags);
   if (!wrong.empty()) return refuse(std::string(wrong));
-  const auto node = call.client().node_name();
-  if (!node) return fail("Error querying Consul agent", node.error());
+  const AgentClient client = call.client().as_host_owner().with_timeout(maint_timeout);
   const bool changing = call.flags.is_on("enable") || call.flags.is_on("disable");
-  if (changing) return change(call.terminal, call.client(), call.flags);
-  return list_maintenance(call.terminal, call.client(), *node);
+  if (changing) return change(call.terminal, client, call.flags);
+  return list_maintenance(call.terminal, client);
 }
 
 const DeclaredCommand maint_command({

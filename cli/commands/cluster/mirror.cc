@@ -3,7 +3,7 @@
 #include "api/codec/writer.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
-#include "base/run/file.h"
+#include "cli/commands/acl/token_file.h"
 #include "cli/commands/cluster/datacenters.h"
 #include "cli/commands/command.h"
 #include "cli/commands/polling.h"
@@ -35,8 +35,7 @@ Result<std::string> change_mirror(const Invocation& call, const std::string& met
   api::MirrorRequest request{call.arguments, call.flags.text("source-token"),
                              call.flags.is_on("overwrite")};
   if (const auto path = call.flags.value("source-token-file")) {
-    CONCLAVE_TRY_ASSIGN(const std::string text, read_file(*path));
-    request.token = trim_spaces(text);
+    CONCLAVE_TRY_ASSIGN(request.token, read_token_file(*path, call.err));
   }
   const std::string source = escape_path(call.flags.text("from"));
   return call.client().expect_ok(method, "/v1/operator/mirror/" + source, {},

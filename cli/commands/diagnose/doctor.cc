@@ -14,6 +14,7 @@
 #include <system_error>
 #include <vector>
 
+#include "api/acl/token_advice.h"
 #include "api/codec/indent.h"
 #include "api/codec/writer.h"
 #include "api/model/problem.h"
@@ -192,7 +193,9 @@ api::Problem cluster_not_checked(const Error& error) {
                        std::move(command));
   };
   if (error.code == ErrorCode::denied) {
-    return because("the token is unknown, or lacks permission.", "export CONSUL_HTTP_TOKEN=SECRET");
+    return because("the token is unknown, or lacks permission. " +
+                       api::token_advice(api::read_only_token_command),
+                   "export CONSUL_HTTP_TOKEN=SECRET");
   }
   if (error.code == ErrorCode::not_found) {
     return because("its server runs a release before 0.4.0. Use the `doctor` of that release.",
@@ -271,7 +274,9 @@ std::string report_as_json(const api::ProblemReport& report) {
 
 std::string report_as_text(const api::ProblemReport& report) {
   std::string text;
-  if (report.problems.empty()) {
+  if (report.problems.empty() && report.servers == 0) {
+    text = "No problems found on this agent.\n";
+  } else if (report.problems.empty()) {
     text = fmt::format("No problems found: {} ({} may fail), {}, {}.\n",
                        counted(report.servers, "server"), report.failure_tolerance,
                        counted(report.agents, "agent"), counted(report.services, "service"));
@@ -297,7 +302,7 @@ std::string report_as_text(const api::ProblemReport& report) {
 
 Result<int> run_doctor(const Invocation& call) {
   CONCLAVE_TRY(check_own_datacenter(call.client(), call.flags));
-  const AgentClient client = call.client().with_timeout(doctor_timeout);
+  const AgentClient client = call.client().as_host_owner().with_timeout(doctor_timeout);
   api::ProblemReport report = read_report(client);
   const bool is_agent_down =
       !report.problems.empty() && report.problems.front().name == "agent_not_responding";

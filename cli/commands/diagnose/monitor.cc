@@ -61,7 +61,8 @@ Result<int> run_monitor(const Invocation& call) {
   std::vector<AgentClient::Query> query = {
       {"loglevel", call.flags.value("log-level").value_or("info")}};
   if (call.flags.is_on("log-json")) query.push_back({"logjson", "true"});
-  api::ClientRequest request = call.client().request("GET", "/v1/agent/monitor", std::move(query));
+  const AgentClient client = call.client().as_host_owner();
+  api::ClientRequest request = client.request("GET", "/v1/agent/monitor", std::move(query));
   request.timeout = no_end;
   Loop loop("monitor");
   MonitorRun run(loop, call.terminal, std::move(request));

@@ -13,6 +13,11 @@
   what: stderr
   class: b
   reason: another library's words
+- request: event -name x
+  what: stderr
+  ours: "Error firing event: Unexpected response code: 403 (Permission denied)*"
+  class: b
+  reason: needs no agent:read, so the event itself is denied
 - text: "token with AccessorID '00000000-0000-0000-0000-000000000002' (lacks permission '[^']*'( on \"[^\"]*\")?)"
   instead: "anonymous token \\1. The anonymous token is used implicitly when a request does not specify a token."
   class: c

@@ -23,6 +23,8 @@ import subprocess
 import sys
 import tempfile
 
+# Conclave adds this to Consul's text of a denial. tests/e2e/permissions follows the advice.
+TOKEN_ADVICE = re.compile(r"\. (The token is unknown|To get a suitable).* CONSUL_HTTP_TOKEN_FILE")
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE.parents[1] / "support"))
 
@@ -139,7 +141,8 @@ class Session:
         stdout = self.plain(done.stdout)
         if line.get("any_order") and done.returncode == 0:
             stdout = sorted_entries(stdout)
-        return {"exit": done.returncode, "stdout": stdout, "stderr": self.plain(done.stderr)}
+        stderr = self.plain(TOKEN_ADVICE.sub("", done.stderr))
+        return {"exit": done.returncode, "stdout": stdout, "stderr": stderr}
 
 
 class Command:

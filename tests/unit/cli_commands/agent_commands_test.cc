@@ -42,8 +42,7 @@ TEST_F(AgentCommands, maint_says_what_it_did) {
 }
 
 TEST_F(AgentCommands, maint_lists_what_is_in_maintenance) {
-  answer_once(200, self);
-  answer(200, R"({"_node_maintenance":{"Notes":"new disk"},"ttl":{"Notes":"other"},
+  answer(200, R"({"_node_maintenance":{"Node":"host-1","Notes":"new disk"},"ttl":{"Notes":"other"},
       "_service_maintenance:web":{"ServiceID":"web","Notes":"deploy"}})");
   EXPECT_EQ(run({"maint"}), 0) << err();
   EXPECT_EQ(out(),

@@ -226,7 +226,8 @@ TEST_F(Shell, the_token_comes_from_file_and_text_in_consuls_order) {
   EXPECT_EQ(token(), "of-variable");
   std::remove(file.c_str());
   EXPECT_EQ(run({"kv", "get", "-token-file=" + file, "k"}), 1);
-  EXPECT_EQ(err(), "Error! cannot read the token file " + file + "\n");
+  EXPECT_TRUE(err().starts_with("Error! cannot read the token file " + file + " as user "));
+  EXPECT_TRUE(err().ends_with(": no such file or directory\n")) << err();
 }
 
 // CVE-2020-15136
