@@ -50,17 +50,24 @@ Reply with_answers(const Query& query, const Reply& reply, std::size_t count) {
   return shorter;
 }
 
+/// The number of CNAME records that lead to the answers of the requested type.
+std::size_t chain_length(const Reply& reply) {
+  const auto end = std::ranges::find_if(
+      reply.answer, [](const Record& record) { return record.type != Type::cname; });
+  return static_cast<std::size_t>(end - reply.answer.begin());
+}
+
 struct Fitting {
   const Query& query;
   const DnsOptions& options;
-  bool plain;
+  bool counts_uncompressed;
   std::size_t bytes_max;
 
   std::string encode(const Reply& reply) const {
     return encode_reply(query, reply, !options.disable_compression);
   }
   bool fits(const Reply& reply) const {
-    if (plain) return uncompressed_size(query, reply) <= bytes_max;
+    if (counts_uncompressed) return uncompressed_size(query, reply) <= bytes_max;
     return encode(reply).size() <= bytes_max;
   }
 };
@@ -81,11 +88,12 @@ std::size_t answers_worth_having(const Query& query, Transport transport,
 
 std::string encode_trimmed(const Query& query, Reply reply, Transport transport,
                            const DnsOptions& options) {
-  const Fitting fitting{query, options, is_plain(query, transport),
-                        reply_bytes_max(query, transport)};
+  const bool plain = is_plain(query, transport);
+  const std::size_t chain = chain_length(reply);
+  const Fitting fitting{query, options, plain && chain == 0, reply_bytes_max(query, transport)};
   const std::size_t all = reply.answer.size();
-  if (fitting.plain && all > plain_answers_max(options)) {
-    reply = with_answers(query, reply, plain_answers_max(options));
+  if (plain && all > chain + plain_answers_max(options)) {
+    reply = with_answers(query, reply, chain + plain_answers_max(options));
   }
   // Usually everything fits.
   if (uncompressed_size(query, reply) > fitting.bytes_max && !fitting.fits(reply)) {
@@ -101,7 +109,10 @@ std::string encode_trimmed(const Query& query, Reply reply, Transport transport,
     if (!fitting.fits(shorter)) shorter.answer.clear();
     reply = std::move(shorter);
   }
-  reply.truncated = reply.truncated || (options.enable_truncate && reply.answer.size() < all);
+  // A chain without its address is useless, so the client must ask again over TCP.
+  const bool lacks_address = chain > 0 && reply.answer.size() <= chain;
+  reply.truncated =
+      reply.truncated || ((options.enable_truncate || lacks_address) && reply.answer.size() < all);
   return fitting.encode(reply);
 }
 

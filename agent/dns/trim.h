@@ -22,7 +22,8 @@ std::size_t answers_worth_having(const Query& query, Transport transport,
 
 /// Drops records from the end of the answer, with the additional records that belong to them, until
 /// the reply fits, and returns the bytes to send. Without EDNS the size is counted without
-/// compression, as in Consul.
+/// compression, as in Consul. An answer that begins with a CNAME chain is counted as it is sent,
+/// and is marked as truncated if no address fits.
 std::string encode_trimmed(const Query& query, Reply reply, Transport transport,
                            const DnsOptions& options);
 

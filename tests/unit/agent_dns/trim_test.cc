@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "agent/dns/name.h"
+#include "agent/dns/records.h"
 #include "tests/unit/agent_dns/sample.h"
 
 namespace conclave::dns {
@@ -59,6 +61,33 @@ TEST(Limits, take_what_belongs_to_an_answer_with_it) {
   ASSERT_TRUE(judged.readable);
   EXPECT_LE(bench.bytes.size(), 1232u);
   EXPECT_EQ(judged.answer.size(), judged.additional.size());
+}
+
+TEST(Limits, keep_a_cname_chain_with_an_address_or_set_the_truncation_bit) {
+  const struct {
+    std::size_t links;
+    std::size_t label_bytes;
+    std::size_t answers;
+    bool is_truncated;
+  } rows[] = {{1, 5, 4, false}, {3, 5, 6, false}, {4, 60, 7, false}, {9, 60, 6, true}};
+  for (const auto& row : rows) {
+    Query query;
+    query.name = name_from_text("db.service.consul.").value();
+    Reply reply;
+    std::string owner = query.name;
+    for (std::size_t link = 0; link < row.links; ++link) {
+      const std::string label = std::string(row.label_bytes, 'a') + std::to_string(link);
+      const std::string target = name_from_text(label + ".test.").value();
+      reply.answer.push_back(name_record(owner, Type::cname, 0, target));
+      owner = target;
+    }
+    for (const char* ip : {"10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4"})
+      reply.answer.push_back(address_record(owner, address_bytes(ip), 0));
+    const std::string bytes = encode_trimmed(query, reply, Transport::udp, {});
+    EXPECT_LE(bytes.size(), plain_udp_bytes);
+    EXPECT_EQ(judge(bytes).answer.size(), row.answers) << row.links;
+    EXPECT_EQ(judge(bytes).truncated, row.is_truncated) << row.links;
+  }
 }
 
 TEST(Limits, are_64_kib_over_tcp) {
