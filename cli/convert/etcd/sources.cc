@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/core/printable.h"
 #include "base/core/text.h"
 #include "cli/convert/etcd/yaml_file.h"
 #include "cli/convert/rules.h"
@@ -43,8 +44,12 @@ Result<std::vector<Setting>> parse_etcd_flags(const std::vector<CommandWord>& wo
     const auto& [word, place] = words[at];
     const std::size_t begin = word.find_first_not_of('-');
     if (begin != 1 && begin != 2) {
+      // A later word may be a part of a password, so the flag before it is named instead.
       return refuse(fmt::format("{}expected a flag of etcd{}", place,
-                                flags.empty() ? "" : " after " + flags.back().label));
+                                flags.empty()
+                                    ? ", not " + in_quotes(word.substr(0, word.find('='))) +
+                                          ": give only the words after the program's name"
+                                    : " after " + flags.back().label));
     }
     const std::size_t equals = word.find('=');
     const std::string name = word.substr(begin, equals - begin);

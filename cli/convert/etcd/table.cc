@@ -32,6 +32,8 @@ constexpr Rule etcd_table[] = {
      "revoked certificates are accepted: trust a new CA, and issue new ones"},
     {"client-cert-allowed-hostname client-cert-allowed-cn", Fate::opens,
      "every certificate of the CA is accepted: give clients a CA of their own"},
+    {"root-password root-password-file", Fate::opens,
+     "Bitnami's image turns authentication on: import the users, or run `etcdctl auth enable`"},
 
     {"peer-cert-file peer-key-file peer-client-cert-file peer-client-key-file peer-auto-tls "
      "peer-trusted-ca-file peer-client-cert-auth peer-crl-file peer-cert-allowed-cn "

@@ -161,10 +161,21 @@ TEST(ConvertEtcd, an_unknown_flag_counts_as_a_restriction) {
   EXPECT_TRUE(reports(conversion, "did you mean trusted-ca-file"));
 }
 
+TEST(ConvertEtcd, bitnamis_root_password_counts_as_a_restriction) {
+  for (const std::string name : {"ETCD_ROOT_PASSWORD", "ETCD_ROOT_PASSWORD_FILE"}) {
+    const Conversion conversion =
+        accepted(convert_etcd({.environment_files = {"env"}},
+                              reader_of({{"env", "ETCD_NAME=a\n" + name + "=hunter2\n"}})));
+    EXPECT_TRUE(is_more_open(conversion, false)) << name;
+    EXPECT_FALSE(reports(conversion, "hunter2")) << name;
+  }
+}
+
 TEST(ConvertEtcd, bad_flags_are_errors) {
   const std::pair<Words, std::string> rows[] = {
       {{}, "found no setting"},
       {{"etcd"}, "expected a flag of etcd"},
+      {{"/usr/bin/etcd", "--name=a"}, "not \"/usr/bin/etcd\""},
       {{"--trusted-ca-file"}, "needs a value"},
       {{"--client-cert-auth", "false"}, "write --client-cert-auth=false"},
       {{"--listen-client-urls=10.0.0.1:2379"}, "must begin with http://"},
