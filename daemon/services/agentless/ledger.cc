@@ -138,6 +138,9 @@ void CheckLedger::accept(const std::string& key, Entry& entry, agent::CheckResul
     // The catalog has no output yet if the first write has failed.
     const bool is_first = !std::exchange(entry.is_explained, true);
     if (is_first || entry.check.stored.output.empty()) entry.is_output_due = true;
+  } else if (result.status == agent::CheckStatus::passing && !entry.latest &&
+             !result.output.empty() && entry.check.stored.output.empty()) {
+    entry.is_output_due = true;  // A check that was registered as passing changes no status.
   }
   entry.latest = std::move(result);
   review(key, entry, now);

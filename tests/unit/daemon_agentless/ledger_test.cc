@@ -92,6 +92,14 @@ TEST_F(Ledger, a_change_of_output_alone_waits_for_the_update_interval) {
   EXPECT_EQ(pass(0s), 1);
 }
 
+TEST_F(Ledger, the_first_output_of_a_check_registered_as_passing_is_written_at_once) {
+  add("a", {.interval = 10s, .stored = {passing, ""}});
+  ledger.observe("a", {passing, "1"}, now);
+  EXPECT_EQ(pass(0s), 1);
+  ledger.observe("a", {passing, "2"}, now);
+  EXPECT_EQ(pass(149s), 0);
+}
+
 TEST_F(Ledger, a_heartbeat_that_crosses_an_expiry_is_written_after_it) {
   add("a", {.ttl = 10s, .stored = {passing, ""}});
   const auto expiry = ledger.take_due(now += 10s);
