@@ -94,6 +94,7 @@ Result<void> BackupRebuild::read_moment() {
   CONCLAVE_TRY_ASSIGN(auto built, build_quietly(call_, backups));
   report_.source = source_of(backups, built);
   cluster_id_ = backups.id;
+  moment_ = built.time;
   CONCLAVE_TRY_ASSIGN(state_, SavedCluster::read(std::move(built.file)));
   backups_.emplace(std::move(backups));
   return {};
@@ -141,6 +142,11 @@ Result<void> BackupRebuild::read() {
     if (has_file || names_moment(call_.flags)) CONCLAVE_TRY(take_newest_security(backups));
   }
   return gather_seal_keys();
+}
+
+std::optional<Nanos> BackupRebuild::last_moment() const {
+  if (!backups_) return std::nullopt;
+  return end_of_backups(backups_->inventory).until;
 }
 
 bool BackupRebuild::is_secured() const {

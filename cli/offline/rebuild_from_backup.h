@@ -31,6 +31,10 @@ class BackupRebuild {
   FormerCluster former_cluster();
   std::string datacenter() const { return datacenter_in(cluster_); }
   const std::string& contents() const { return state_.contents; }
+  /// The moment that the state shows. A snapshot file does not record one.
+  std::optional<Nanos> moment() const { return moment_; }
+  /// The last moment of the backups; nullopt without -from.
+  std::optional<Nanos> last_moment() const;
   bool is_secured() const;
   bool lacks_ca_key() const;
   bool has_schedule() const { return secrets_.has_value(); }
@@ -45,6 +49,7 @@ class BackupRebuild {
   const Invocation& call_;
   Succession succession_;
   SavedCluster state_;
+  std::optional<Nanos> moment_;
   std::string cluster_id_;
   std::uint64_t epoch_ = 0;  ///< The highest that is known.
   std::optional<ClusterBackups> backups_;

@@ -5,7 +5,9 @@
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
@@ -14,6 +16,7 @@
 #include <tuple>
 
 #include "api/acl/admin_token.h"
+#include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/net/listen.h"
@@ -37,6 +40,8 @@ namespace {
 constexpr const char* drill_address = "127.0.0.86";
 constexpr Polling drill_start{.pause = std::chrono::milliseconds(100),
                               .timeout = std::chrono::minutes(10)};
+/// `doctor` calls backups lagging after the same time.
+constexpr Nanos drill_outdated_after = std::chrono::minutes(5);
 
 volatile std::sig_atomic_t is_drill_interrupted = 0;
 
@@ -104,11 +109,30 @@ Result<void> run_copy(const Invocation& call, BackupRebuild& rebuild,
   return running ? served : running;
 }
 
+/// `now` is when the drill began, so that its own duration does not count.
+void print_state_age(const Invocation& call, const BackupRebuild& rebuild, Nanos now) {
+  const auto age_of = [now](Nanos time) { return time_in_words(std::max(now - time, Nanos{})); };
+  struct stat file{};
+  if (const auto moment = rebuild.moment()) {
+    call.out << fmt::format("The state is {} old.\n", age_of(*moment));
+  } else if (::stat(call.flags.text("snapshot").c_str(), &file) == 0) {
+    call.out << fmt::format("The state is at least {} old, by the time of its file.\n",
+                            age_of(std::chrono::seconds(file.st_mtime)));
+  }
+  if (const auto last = rebuild.last_moment(); last && now - *last > drill_outdated_after) {
+    call.out << fmt::format(
+        "Warning: these backups are outdated: they lack the last {}. Unless they are a copy of "
+        "that age, run `conclave backup status`.\n",
+        age_of(*last));
+  }
+}
+
 /// `operator rebuild -drill`: rebuilds a copy in a temporary directory, starts it, and deletes it.
 /// The copy reads no configuration, knows no other node, and serves only a private socket, so it
 /// may run on a server of the original.
 Result<int> run_drill(const Invocation& call, Succession succession) {
   const Nanos began = system_clock().boot_now();
+  const Nanos now = system_clock().wall_now();
   succession.lineage = Lineage::copy;
   BackupRebuild rebuild(call, succession);
   CONCLAVE_TRY(rebuild.read());
@@ -121,6 +145,7 @@ Result<int> run_drill(const Invocation& call, Succession succession) {
   std::filesystem::remove_all(directory, error);
   CONCLAVE_TRY(in_context("the drill has failed", done));
   if (error) return fail_errno("remove", directory, error.value());
+  print_state_age(call, rebuild, now);
   if (rebuild.lacks_ca_key()) {
     call.out
         << "Warning: the CA's key is missing, so every agent would have to join again. Encrypt "
@@ -226,6 +251,7 @@ std::string data_flags(const ParsedFlags& flags) {
 
 /// Whether an interrupted run of the same command has written the data. Fails for any other data.
 Result<bool> is_resumed(const Host& host) {
+  if (!host.has_data()) return false;
   const Result<void> unused = check_unused(host.config().data_dir);
   if (unused) return false;
   const auto earlier = read_file(host.in_data(rebuild_flags_name));
@@ -332,6 +358,10 @@ Result<int> rebuild_host(const Invocation& call, const Succession& succession) {
     return refuse(
         usable.error().message +
         (host.file().exists() ? "" : ". For a server that is set up by hand, use -data-dir"));
+  }
+  if (const std::string& to = host.config().backup.destination; !to.empty()) {
+    if (const auto tried = host.check_backup_destination(to); !tried)
+      call.err << "Warning: backups will fail: " << printable(tried.error().message) << "\n";
   }
   std::size_t snapshots = 0;
   if (names_source(call.flags)) {
