@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <optional>
+#include <utility>
 
 #include "base/core/printable.h"
 #include "base/core/utc.h"
@@ -75,7 +76,11 @@ Result<backup::BuiltState> build_quietly(const Invocation& call, ClusterBackups&
   CONCLAVE_TRY_ASSIGN(const auto target, chosen_moment(call.flags));
   backup::BuiltState state;
   CONCLAVE_TRY(read_backups(call.terminal, backups, [&](backup::Reading& reading) -> Result<void> {
-    CONCLAVE_TRY_ASSIGN(state, build_state(reading, target));
+    auto built = build_state(reading, target);
+    if (!built && built.error().code == ErrorCode::not_found && backups.is_own &&
+        !backups.repository.is_remote())
+      built.error().message += ". If the servers do not share the directory, try another server";
+    CONCLAVE_TRY_ASSIGN(state, std::move(built));
     return {};
   }));
   if (!target && !backups.shortfall.empty())

@@ -24,7 +24,9 @@ Result<void> replace_all_backups(const Invocation& call) {
         fmt::format("the new snapshot is only on {}: run the command there", made.server));
   CONCLAVE_TRY(backups.repository.prune({.count = 1}, time));
   call.out << "Deleted the backups before " << format_utc(time)
-           << ". Those on another server's own disk, and a bucket's old versions, stay.\n";
+           << (backups.repository.is_remote() ? ". The bucket's old versions stay.\n"
+                                              : " on this host. Unless the servers share the "
+                                                "directory, run this command on each of them.\n");
   return {};
 }
 

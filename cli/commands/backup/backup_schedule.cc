@@ -62,12 +62,14 @@ bool is_served(const api::BackupReport& report, std::uint64_t request) {
   return report.last && report.last->request >= request;
 }
 
-/// Waits until the requested snapshot succeeds or first fails.
+/// Waits until the requested snapshot succeeds or first fails. Servers with their own directories
+/// make theirs after it, and it waits for those too, unless the next snapshot overtakes them.
 Result<api::BackupSummary> await_snapshot(const AgentClient& client, std::uint64_t request,
                                           std::ostream& err) {
   std::optional<Progress> progress;
   api::BackupActivity shown;
   int failures = 0;
+  std::string served;
   const auto is_pending = [&](const Result<api::BackupReport>& report) {
     if (!report) return ++failures <= backup_polls_failed_max;
     failures = 0;
@@ -80,12 +82,19 @@ Result<api::BackupSummary> await_snapshot(const AgentClient& client, std::uint64
       progress->add(running->done_bytes - shown.done_bytes);
       shown = *running;
     }
-    return report->enabled && report->error.empty() && !is_served(*report, request);
+    if (!report->enabled || !report->error.empty()) return false;
+    if (!is_served(*report, request)) return true;
+    if (served.empty()) served = report->last->name;
+    return report->running && report->last->name == served;
   };
   const auto read_report = [&] { return call_backups(client, "GET"); };
   CONCLAVE_TRY_ASSIGN(const auto report, poll_while({backup_poll}, read_report, is_pending));
   if (!report.enabled) return refuse("backups were turned off");
-  if (is_served(report, request)) return *report.last;
+  if (is_served(report, request)) {
+    if (!report.error.empty() && report.server != report.last->server)
+      err << "Warning: " << printable(report.server + " " + report.error) << "\n";
+    return *report.last;
+  }
   return refuse(fmt::format("{} {}. The cluster keeps trying: see `conclave backup status`",
                             report.server, report.error));
 }

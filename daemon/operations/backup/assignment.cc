@@ -51,4 +51,16 @@ const std::string& Roster::choose(std::span<const Candidate> candidates, Nanos n
   return assignee_;
 }
 
+Nanos add_own_directory(api::BackupReport& report, const Progress& progress, Nanos until) {
+  const bool knows_request = progress.requests >= report.requests;
+  if (!report.running) report.running = progress.running;
+  if (!report.running && !knows_request) report.running = api::BackupActivity{"writing"};
+  if (report.error.empty() && !progress.error.empty() && knows_request) {
+    report.server = progress.server;
+    report.error = progress.error;
+  }
+  if (!progress.error.empty() || progress.restorable_until == Nanos{}) return until;
+  return std::min(until, progress.restorable_until);
+}
+
 }  // namespace conclave::daemon::backup

@@ -56,7 +56,7 @@ struct AssignmentCall {
 
 struct AssignmentReply {
   bool is_ready = false;                  ///< It records changes, and is not stopping.
-  std::optional<Progress> progress = {};  ///< If it is assigned.
+  std::optional<Progress> progress = {};  ///< If it is assigned, or has its own directory.
 
   static constexpr auto fields() {
     return api::FieldTable{api::field(1, "Ready", &AssignmentReply::is_ready),
@@ -84,6 +84,11 @@ class Roster {
   std::optional<Nanos> failing_since_;
   std::map<std::string, Nanos> failed_at_;
 };
+
+/// Adds the progress of a server with its own directory to the report on the assigned one. So a
+/// failure or a snapshot on any server shows. Returns the last moment that can be restored:
+/// `until`, or an earlier one if this server works but has not stored that yet.
+Nanos add_own_directory(api::BackupReport& report, const Progress& progress, Nanos until);
 
 inline constexpr api::RpcCall<AssignmentCall, AssignmentReply> backup_duty_rpc{
     api::RpcMethod::backup_duty, api::RpcCaller::server, std::chrono::seconds(2)};

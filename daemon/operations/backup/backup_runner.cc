@@ -12,6 +12,7 @@
 #include "base/core/backoff.h"
 #include "base/core/thresholds.h"
 #include "base/core/utc.h"
+#include "base/run/blocking/detached_call.h"
 #include "base/run/file.h"
 #include "base/run/log.h"
 #include "base/run/sleep.h"
@@ -85,7 +86,10 @@ void BackupRunner::follow(const api::BackupState& state) {
   if (!assignment_ || assignment_->state.since != state.since)
     log_info("backup", "this server makes the backups to {}", state.schedule.destination);
   if (assignment_ && target_of(assignment_->state) != target_of(state)) resign();
-  if (!assignment_) assignment_ = std::make_shared<Assignment>();
+  if (!assignment_) {
+    assignment_ = std::make_shared<Assignment>();
+    finished_.reset();
+  }
   if (assignment_->state.requests != state.requests) {
     // An operator is waiting, and may have repaired the storage.
     for (Attempts* kind : {&assignment_->shipping, &assignment_->snapshots, &assignment_->tests})
@@ -96,6 +100,7 @@ void BackupRunner::follow(const api::BackupState& state) {
 }
 
 bool BackupRunner::is_snapshot_scheduled(const Assignment& assignment) const {
+  if (!duties_.is_assigned) return false;
   const auto& last = assignment.state.last;
   if (!last || last->request < assignment.state.requests) return true;
   // Whatever the wall clocks say, so that a wrong one cannot rush through the retention.
@@ -107,7 +112,19 @@ bool BackupRunner::is_snapshot_scheduled(const Assignment& assignment) const {
   return std::chrono::abs(age) >= assignment.timing.interval;
 }
 
-void BackupRunner::work(const api::BackupState& state, const api::BackupTiming& timing) {
+bool BackupRunner::lacks_recorded_snapshot(const Assignment& assignment) const {
+  const auto& last = assignment.state.last;
+  return duties_.has_own_directory && last && assignment.snapshot_index < last->index &&
+         last->index <= log_.through();
+}
+
+bool BackupRunner::is_snapshot_due(const Assignment& assignment) const {
+  return assignment.gap || is_snapshot_scheduled(assignment) || lacks_recorded_snapshot(assignment);
+}
+
+void BackupRunner::work(const api::BackupState& state, const api::BackupTiming& timing,
+                        Duties duties) {
+  duties_ = duties;
   follow(state);
   if (std::exchange(assignment_->timing, timing).ship_interval != timing.ship_interval)
     assignment_->shipping.next_at = {};
@@ -128,11 +145,12 @@ void BackupRunner::begin_what_is_due() {
   if (!assignment.shipping.began && (hurries || now >= assignment.shipping.next_at))
     begin(&Assignment::shipping, &BackupRunner::ship);
   if (!assignment.snapshots.began && now >= assignment.snapshots.next_at && assignment.shipped &&
-      !assignment.ends_at && (assignment.gap || is_snapshot_scheduled(assignment))) {
+      !assignment.ends_at && is_snapshot_due(assignment)) {
     begin(&Assignment::snapshots, &BackupRunner::make_snapshot);
   }
   if (!assignment.snapshots.began && !assignment.tests.began && now >= assignment.tests.next_at &&
-      assignment.shipped && !assignment.gap && !assignment.ends_at && is_test_due(assignment)) {
+      assignment.shipped && !assignment.gap && !assignment.ends_at && duties_.is_assigned &&
+      is_test_due(assignment)) {
     begin(&Assignment::tests, &BackupRunner::test_latest);
   }
 }
@@ -170,8 +188,7 @@ Task<void> BackupRunner::attempt(SharedAssignment assignment, Attempts Assignmen
 }
 
 Result<std::shared_ptr<Repository>> BackupRunner::open(const Assignment& assignment) const {
-  return open_repository(assignment.state.schedule, core_.seal, core_.cluster_id(),
-                         assignment.has_ended);
+  return open_repository(core_, assignment.state.schedule, assignment.has_ended);
 }
 
 bool BackupRunner::has_restore_rules() const {
@@ -188,7 +205,8 @@ ClusterSecrets BackupRunner::secrets_of(const api::BackupState& state) const {
 }
 
 void BackupRunner::open_gap(Assignment& assignment) {
-  if (assignment.state.last && !assignment.gap) {
+  const bool is_new_directory = duties_.has_own_directory && assignment.snapshot_index == 0;
+  if (assignment.state.last && !assignment.gap && !is_new_directory) {
     log_warn("backup", "changes are missing in the destination; making a new snapshot");
     gaps_.add();
   }
@@ -225,6 +243,7 @@ Task<Result<void>> BackupRunner::look_up(SharedAssignment assignment) {
   const Reach reach = found->value_or(Reach{});
   if (reach.position > Position{core_.log.recovery_epoch, log_.through()})
     co_return co_await refuse_other_history(assignment);
+  assignment->snapshot_index = std::max(assignment->snapshot_index, reach.snapshot_index);
   assignment->look_again_at =
       clock_.boot_now() + look_again_intervals * assignment->timing.ship_interval;
   // Times from a clock that was ahead would stick to all later changes of that snapshot.
@@ -248,7 +267,7 @@ Task<Result<void>> BackupRunner::refuse_other_history(SharedAssignment assignmen
   const bool is_requested =
       !assignment->state.last || assignment->state.last->request < assignment->state.requests;
   assignment->met_other_history = true;
-  if (!is_requested) {
+  if (!is_requested && duties_.is_assigned) {
     Command request{.body = ChangeBackups{}, .request_id = {}};
     std::ignore =
         co_await core_.replica.propose(std::move(request));  // The next attempt repeats it.
@@ -258,14 +277,18 @@ Task<Result<void>> BackupRunner::refuse_other_history(SharedAssignment assignmen
                  "copied or rolled back, give it a destination of its own");
 }
 
-Task<Result<void>> BackupRunner::put(SharedAssignment assignment, ChangeLog::Cut cut) {
+StoredIncremental BackupRunner::incremental_of(const Assignment& assignment,
+                                               const ChangeLog::Cut& cut) const {
   CONCLAVE_ASSERT_WHY(cut.after <= cut.through,
                       "an incremental backup does not end before it begins");
-  const StoredIncremental incremental{
-      {core_.log.recovery_epoch, cut.through},
-      cut.after,
-      std::max(std::min(cut.until, ceil_to_ms(clock_.wall_now() + clock_tolerance)),
-               assignment->shipped_until)};
+  return {{core_.log.recovery_epoch, cut.through},
+          cut.after,
+          std::max(std::min(cut.until, ceil_to_ms(clock_.wall_now() + clock_tolerance)),
+                   assignment.shipped_until)};
+}
+
+Task<Result<void>> BackupRunner::put(SharedAssignment assignment, ChangeLog::Cut cut) {
+  const StoredIncremental incremental = incremental_of(*assignment, cut);
   const Result<void> stored = co_await shipper_.run<Result<void>>(
       [repository = assignment->repository, incremental, changes = std::move(cut.changes)] {
         return repository->put_incremental(incremental, changes);
@@ -312,7 +335,13 @@ Task<Result<void>> BackupRunner::ship(SharedAssignment assignment) {
   const bool is_due = !cut.changes.empty() || cut.until - assignment->shipped_until >= idle_max ||
                       (assignment->ends_at && cut.through > cut.after);
   if (!is_due) co_return Result<void>();
-  co_return co_await put(std::move(assignment), std::move(cut));
+  CONCLAVE_CO_TRY(co_await put(assignment, std::move(cut)));
+  if (!is_settled) co_return Result<void>();
+  // A directory that was deleted is created again without an error.
+  const bool is_emptied = co_await shipper_.run<bool>(
+      [repository = assignment->repository] { return repository->is_emptied(); });
+  if (is_emptied) CONCLAVE_CO_TRY(co_await look_up(assignment));
+  co_return Result<void>();
 }
 
 Task<Result<void>> BackupRunner::make_snapshot(SharedAssignment assignment) {
@@ -323,8 +352,7 @@ Task<Result<void>> BackupRunner::make_snapshot(SharedAssignment assignment) {
   CONCLAVE_CO_TRY(co_await core_.replica.read_permit(Consistency::standard));
   const api::BackupState state = read_backup_state(core_.store.make_reader()->open().rows());
   if (assignment == assignment_ && state.is_on()) follow(state);
-  if (*assignment->has_ended || !(assignment->gap || is_snapshot_scheduled(*assignment)))
-    co_return Result<void>();
+  if (*assignment->has_ended || !is_snapshot_due(*assignment)) co_return Result<void>();
   CONCLAVE_CO_TRY_ASSIGN(auto repository, open(*assignment));
   const Store::Usage usage = core_.store.usage();
   if (usage.disk_free_bytes < usage.data_bytes + core_.free_space_min_bytes) {
@@ -335,11 +363,15 @@ Task<Result<void>> BackupRunner::make_snapshot(SharedAssignment assignment) {
 
   const Nanos began = clock_.boot_now();
   const Nanos now = clock_.wall_now();
+  const bool records = duties_.is_assigned;
+  const bool is_regular =
+      is_snapshot_scheduled(*assignment) ||
+      (lacks_recorded_snapshot(*assignment) && !assignment->state.last->name.ends_with("-gap/"));
   const StoredSnapshot snapshot{
       .position = {core_.log.recovery_epoch, core_.store.applied().index},
       .time =
           ceil_to_ms(std::clamp(log_.last_time(), now - (began - asked), now + clock_tolerance)),
-      .fills_gap = !is_snapshot_scheduled(*assignment)};
+      .fills_gap = !is_regular};
   const auto job = std::make_shared<SnapshotJob>(
       core_.clock,
       SnapshotJob::Order{.snapshot = snapshot,
@@ -363,6 +395,7 @@ Task<Result<void>> BackupRunner::make_snapshot(SharedAssignment assignment) {
   assignment->job.reset();
   if (!bytes) co_return job->is_cancelled() ? Result<void>() : std::unexpected(bytes.error());
 
+  assignment->snapshot_index = snapshot.position.index;
   if (assignment->gap <= snapshot.position.index) {
     assignment->gap.reset();
     assignment->restorable_until = std::max(snapshot.time, assignment->shipped_until);
@@ -383,7 +416,7 @@ Task<Result<void>> BackupRunner::make_snapshot(SharedAssignment assignment) {
            made.duration);
   assignment->snapshot_began = began;
   // Only the record is repeated: another snapshot would push out an older one.
-  while (!*assignment->has_ended) {
+  while (records && !*assignment->has_ended) {
     Command record{.body = ChangeBackups{.made = made}, .request_id = {}};
     if (co_await core_.replica.propose(std::move(record))) break;
     co_await sleep_for(core_.main, 1s);
@@ -412,6 +445,11 @@ std::optional<Progress> BackupRunner::progress() const {
                             &assignment.prune_error, &assignment.tests.error}) {
     if (progress.error.empty()) progress.error = *error;
   }
+  // A client that has requested a snapshot waits until this directory has it too.
+  const auto& last = assignment.state.last;
+  if (!duties_.is_assigned && !progress.running && progress.error.empty() &&
+      (is_snapshot_due(assignment) || !last || last->request < assignment.state.requests))
+    progress.running = api::BackupActivity{"writing"};
   return progress;
 }
 
@@ -423,13 +461,31 @@ bool BackupRunner::ship_rest() {
     assignment_->ends_by = now + last_shipment_max;
     assignment_->shipping.error.clear();  // The destination may be back since the last attempt.
   }
-  if (assignment_->shipped >= assignment_->ends_at) return false;
+  if (assignment_->shipped >= assignment_->ends_at) {
+    finished_ = assignment_;
+    return false;
+  }
   if (now >= assignment_->ends_by || !assignment_->shipping.error.empty()) {
     log_warn("backup", "this server stops making backups before its last changes are shipped");
     return false;
   }
   begin_what_is_due();
   return true;
+}
+
+void BackupRunner::ship_at_exit() {
+  if (!finished_ || !duties_.has_own_directory || log_.after() == log_.through()) return;
+  const api::BackupState state = read_backup_state(core_.store.make_reader()->open().rows());
+  const auto repository = open_repository(core_, state.schedule, nullptr);
+  if (!repository || target_of(state) != target_of(finished_->state)) return;
+  ChangeLog::Cut cut = log_.cut(log_.bytes());
+  redate_future_changes(cut, clock_.wall_now());
+  const Result<void> stored = call_detached<void>(
+      {destination_subject(state.schedule.destination), last_shipment_max}, [] { return false; },
+      [to = *repository, incremental = incremental_of(*finished_, cut), changes = cut.changes] {
+        return to->put_incremental(incremental, changes);
+      });
+  if (!stored) log_warn("backup", "cannot ship the last changes: {}", stored.error().message);
 }
 
 }  // namespace conclave::daemon::backup

@@ -1,9 +1,9 @@
 #pragma once
 
-/// The work of the assigned server: it ships changes on one thread, and makes and tests snapshots
-/// on another. It begins by asking the destination how far the backups reach, so it needs nothing
-/// from the server before it. If its change log does not go back that far, there is a gap, and a
-/// snapshot is due. Main thread.
+/// The work of a server that makes backups: it ships changes on one thread, and makes and tests
+/// snapshots on another. It begins by asking the destination how far the backups reach, so it needs
+/// nothing from the server before it. If its change log does not go back that far, there is a gap,
+/// and a snapshot is due. Main thread.
 
 #include <atomic>
 #include <cstdint>
@@ -21,21 +21,32 @@
 
 namespace conclave::daemon::backup {
 
+/// A server that makes backups has at least one of these duties.
+struct Duties {
+  /// It follows the schedule, tests the backups, and records both in the replicated state.
+  bool is_assigned = false;
+  /// It makes a snapshot whenever its directory has none as new as the recorded one.
+  bool has_own_directory = false;
+};
+
 class BackupRunner {
  public:
   /// `clock`: the BackupClock.
   BackupRunner(const ServerCore& core, const Clock& clock, ChangeLog& log);
   ~BackupRunner() { resign(); }
 
-  /// Begins whatever is due. Called several times a second while this server is assigned.
-  void work(const api::BackupState& state, const api::BackupTiming& timing);
+  /// Begins whatever is due. Called several times a second while this server has a duty.
+  void work(const api::BackupState& state, const api::BackupTiming& timing, Duties duties);
   /// Abandons what is under way.
   void resign();
-  /// nullopt while it is not assigned.
+  /// nullopt while it has no duty.
   std::optional<Progress> progress() const;
   /// Ships the last changes before backups or this server stop. Call it until it returns false,
   /// which it does after two seconds at the latest.
   bool ship_rest();
+  /// Stores what was applied after ship_rest(), which no other server adds to this one's own
+  /// directory. Call it after the main loop has ended. It blocks for two seconds at most.
+  void ship_at_exit();
 
  private:
   /// Attempts at one kind of work. After a failure the next waits longer, up to a minute.
@@ -61,6 +72,7 @@ class BackupRunner {
     Nanos shipped_until{};
     Nanos restorable_until{};
     std::optional<std::uint64_t> gap;  ///< A snapshot at this index or later closes it.
+    std::uint64_t snapshot_index = 0;  ///< The index of the destination's newest snapshot.
     std::shared_ptr<SnapshotJob> job;
     std::optional<Nanos> snapshot_began;  ///< The last good one; boot time.
     std::string prune_error;
@@ -74,6 +86,8 @@ class BackupRunner {
   void restart_assignment();
   void follow(const api::BackupState& state);
   bool is_snapshot_scheduled(const Assignment& assignment) const;
+  bool lacks_recorded_snapshot(const Assignment& assignment) const;
+  bool is_snapshot_due(const Assignment& assignment) const;
   void begin_what_is_due();
   Task<void> attempt(SharedAssignment assignment, Attempts Assignment::* kind, Attempt run);
   Result<std::shared_ptr<Repository>> open(const Assignment& assignment) const;
@@ -81,6 +95,7 @@ class BackupRunner {
   Task<Result<void>> refuse_other_history(SharedAssignment assignment);
   void open_gap(Assignment& assignment);
   void drop_misdated_changes(Assignment& assignment);
+  StoredIncremental incremental_of(const Assignment& assignment, const ChangeLog::Cut& cut) const;
   Task<Result<void>> put(SharedAssignment assignment, ChangeLog::Cut cut);
   Task<Result<void>> ship(SharedAssignment assignment);
   Task<Result<void>> make_snapshot(SharedAssignment assignment);
@@ -95,7 +110,9 @@ class BackupRunner {
   ChangeLog& log_;
   Counter& failures_;
   Counter& gaps_;
+  Duties duties_;
   SharedAssignment assignment_;
+  SharedAssignment finished_;  ///< The assignment that ship_rest() has completed, if any.
   Worker shipper_;
   Worker snapshotter_;
 };

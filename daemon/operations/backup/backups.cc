@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "api/cloud/object_store/destination.h"
 #include "api/cloud/object_store/envelope.h"
 #include "api/cloud/object_store/object_store.h"
 #include "api/model/backup_age.h"
@@ -21,6 +20,7 @@
 #include "daemon/operations/backup/backup_runner.h"
 #include "daemon/operations/backup/destination.h"
 #include "daemon/operations/backup/guarded_store.h"
+#include "daemon/operations/backup/mount_point.h"
 #include "daemon/operations/problems/facts.h"
 
 namespace conclave::daemon {
@@ -48,11 +48,12 @@ Task<Result<backup::DestinationRisk>> find_risk(Loop* main, const std::string& d
                                                 const std::string& snapshot = {}) {
   const auto judge = [destination, data_dir, snapshot] {
     backup::DestinationRisk risk = backup::destination_risk(destination, data_dir);
-    const auto parsed = api::parse_destination(destination);
-    const auto* directory = parsed ? std::get_if<api::DirectoryDestination>(&*parsed) : nullptr;
-    if (risk.reason.empty() && directory != nullptr && !snapshot.empty() &&
-        !backup::is_default_directory(directory->path, data_dir) &&
-        !path_exists(directory->path + "/" + snapshot)) {
+    const std::string directory = backup::directory_of(destination);
+    if (directory.empty() || snapshot.empty()) return risk;
+    // The job may come to this server just when the mount has failed everywhere.
+    backup::remember_mount(directory + "/" + snapshot.substr(0, snapshot.find('/')), data_dir);
+    if (risk.reason.empty() && !backup::is_default_directory(destination, data_dir) &&
+        !path_exists(directory + "/" + snapshot)) {
       risk.reason = unshared_reason;
     }
     return risk;
@@ -66,7 +67,10 @@ std::vector<api::BackupWindow> restorable_windows(const api::BackupState& state,
                                                   const std::string& until) {
   std::vector<api::BackupWindow> windows =
       state.last ? state.last->windows : std::vector<api::BackupWindow>();
-  if (!windows.empty()) windows.back().until = until;
+  // Some server's own directory may not have reached the last window yet.
+  if (!windows.empty() &&
+      parse_utc(until).value_or(Nanos{}) >= parse_utc(windows.back().from).value_or(Nanos{}))
+    windows.back().until = until;
   return windows;
 }
 
@@ -101,6 +105,7 @@ Backups::Backups(const ServerCore& core, const api::BackupSchedule& configured)
       clock_(core_.clock),
       log_(clock_),
       runner_(std::make_unique<backup::BackupRunner>(core_, clock_, log_)),
+      directory_(core_, clock_),
       age_(core_.metrics.gauge("conclave.backup.age_seconds",
                                "Age of the last good snapshot, or time since backups began.")),
       interval_(core_.metrics.gauge("conclave.backup.interval_seconds",
@@ -114,7 +119,7 @@ Backups::Backups(const ServerCore& core, const api::BackupSchedule& configured)
                                     "Changes that this server keeps until they are backed up.")),
       unsafe_(core_.metrics.gauge("conclave.backup.destination_unsafe",
                                   "1 if the backup directory is temporary, inside this server's "
-                                  "data directory, or not shared.")),
+                                  "data directory, not mounted, or not shared.")),
       test_failed_(core_.metrics.gauge("conclave.backup.test_failed",
                                        "1 if the last test of the backups failed.")),
       grace_(core_.metrics.gauge(
@@ -137,6 +142,9 @@ Backups::Backups(const ServerCore& core, const api::BackupSchedule& configured)
   core_.jobs.add({.name = "backup_destination", .period = assignment_period, .run = [this](JobRun) {
                     return check_destination();
                   }});
+  core_.jobs.add({.name = "backup_directory", .period = assignment_period, .run = [this](JobRun) {
+                    return examine_directory();
+                  }});
   core_.jobs.add({.name = "backup_clock", .period = assignment_period, .run = [this](JobRun) {
                     return record_clock();
                   }});
@@ -148,7 +156,11 @@ Backups::Backups(const ServerCore& core, const api::BackupSchedule& configured)
   core_.jobs.add({.name = "backup_assignment",
                   .scope = JobScope::term,
                   .period = assignment_period,
-                  .end = [this] { roster_ = {}; },
+                  .end =
+                      [this] {
+                        roster_ = {};
+                        others_.clear();
+                      },
                   .run = [this](JobRun run) { return assign(run); }});
 }
 
@@ -156,6 +168,7 @@ Backups::~Backups() = default;
 
 Task<void> Backups::add_cluster_facts(problems::Facts* facts, AccessContext*) {
   facts->backups = co_await report();
+  facts->has_backups_on_each_server = is_default(stored_state());
 }
 
 Task<void> Backups::settle() {
@@ -163,11 +176,20 @@ Task<void> Backups::settle() {
   is_ready_ = false;
 }
 
+void Backups::close() { runner_->ship_at_exit(); }
+
 api::BackupState Backups::stored_state() const { return read_backup_state(reader_->open().rows()); }
 
+bool Backups::hears_leader() const {
+  return core_.clock.boot_now() - assignment_heard_at_ < assignment_lease;
+}
+
 bool Backups::is_assigned() const {
-  return assignment_.assignee == core_.node_id &&
-         core_.clock.boot_now() - assignment_heard_at_ < assignment_lease;
+  return assignment_.assignee == core_.node_id && hears_leader();
+}
+
+bool Backups::is_default(const api::BackupState& state) const {
+  return backup::is_default_directory(state.schedule.destination, core_.data_dir);
 }
 
 /// Returns the time until the next tick.
@@ -180,11 +202,17 @@ Nanos Backups::tick() {
   if (!state.is_on() && runner_->ship_rest()) return work_period;
   if (!state.is_on()) log_.end();
   const auto timing = api::backup_timing(state.schedule);
-  if (!state.is_on() || state.is_paused || !timing || !is_assigned()) {
+  const backup::Duties duties{
+      .is_assigned = is_assigned(),
+      .has_own_directory =
+          is_default(state) &&
+          (is_assigned() || (state.last && directory_.is_own() && hears_leader()))};
+  if (!state.is_on() || state.is_paused || !timing ||
+      (!duties.is_assigned && !duties.has_own_directory)) {
     runner_->resign();
     return assignment_period;
   }
-  runner_->work(state, *timing);
+  runner_->work(state, *timing, duties);
   return work_period;
 }
 
@@ -229,15 +257,23 @@ Task<JobResult> Backups::check_destination() {
   const bool is_of_another =
       state.last && state.last->server != core_.node_name && !state.is_paused;
   const std::string snapshot = is_of_another ? state.last->name : "";
-  if (checked_ == destination + snapshot && (risk_.empty() || state.is_on())) co_return JobResult();
+  // A risk is checked again: a shared directory may show a snapshot late, and a mount may return.
+  if (checked_ == destination + snapshot && risk_.empty()) co_return JobResult();
   const auto risk = co_await find_risk(&core_.main, destination, core_.data_dir, snapshot);
   // The backups themselves report a destination that hangs. The next run checks it again.
   if (!risk) co_return JobResult();
-  // A shared directory may show a new snapshot late, so its absence is checked again.
-  checked_ = risk->reason == unshared_reason ? "" : destination + snapshot;
+  checked_ = destination + snapshot;
   if (std::exchange(risk_, risk->reason) != risk_ && !risk_.empty())
     log_warn("backup", "Backups to {} are unsafe: {}", destination, risk->reason);
   unsafe_.set(risk->reason.empty() ? 0 : 1);
+  co_return JobResult();
+}
+
+Task<JobResult> Backups::examine_directory() {
+  if (!log_.is_on() || !hears_leader() || assignment_.assignee.empty()) co_return JobResult();
+  const api::BackupState state = stored_state();
+  if (is_default(state) && !state.is_paused)
+    co_await directory_.examine(state.schedule, assignment_.assignee);
   co_return JobResult();
 }
 
@@ -282,7 +318,10 @@ Task<JobResult> Backups::assign(JobRun run) {
     co_return JobResult();
   assignment.assignee = roster_.choose(candidates, core_.clock.boot_now());
   assignment.progress.running.reset();
+  others_.clear();
   for (const backup::Candidate& one : candidates) {
+    if (one.id != assignment.assignee && one.reply && one.reply->is_ready && one.reply->progress)
+      others_.push_back(*one.reply->progress);
     if (one.id != assignment.assignee || !one.reply) continue;
     backup::Progress latest = one.reply->progress.value_or(assignment.progress);
     // A server that has not reached the destination yet knows less than the one before it.
@@ -315,7 +354,8 @@ backup::AssignmentReply Backups::answer(backup::AssignmentCall assignment) {
     assignment_ = std::move(assignment);
     assignment_heard_at_ = core_.clock.boot_now();
     tick();
-    if (!is_assigned()) log_.drop_through(assignment_.progress.shipped);
+    if (!is_assigned() && (directory_.is_shared() || (log_.is_on() && !is_default(stored_state()))))
+      log_.drop_through(assignment_.progress.shipped);
   }
   return {.is_ready = is_ready_ && log_.is_on(), .progress = runner_->progress()};
 }
@@ -338,6 +378,10 @@ api::BackupReport Backups::report_of(const api::BackupState& state) const {
     report.server = progress.server;
     report.running = progress.running;
     if (progress.requests >= state.requests) report.error = progress.error;
+  }
+  for (const backup::Progress& other : others_) {
+    if (other.since == state.since && is_default(state))
+      until = backup::add_own_directory(report, other, until);
   }
   if (until != Nanos{}) report.restorable_until = format_utc(until);
   report.restorable = restorable_windows(state, report.restorable_until);

@@ -2,12 +2,13 @@
 
 /// Scheduled backups on one server (docs/operate/backups.md). The schedule and the last snapshot
 /// are replicated. Every server records changes (change_log.h), the leader chooses one to make the
-/// backups (assignment.h), and that one does the work (backup_runner.h). Main thread, except where
-/// noted.
+/// backups (assignment.h), and that one does the work (backup_runner.h). So does each server with
+/// a directory of its own (own_directory.h). Main thread, except where noted.
 
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "api/model/backup.h"
 #include "base/core/result.h"
@@ -15,6 +16,7 @@
 #include "daemon/operations/backup/backup_clock.h"
 #include "daemon/operations/backup/change_log.h"
 #include "daemon/operations/backup/destination_risk.h"
+#include "daemon/operations/backup/own_directory.h"
 #include "daemon/operations/subsystem/subsystem.h"
 
 namespace conclave::daemon {
@@ -34,6 +36,7 @@ class Backups final : public Subsystem {
   Task<void> add_cluster_facts(problems::Facts* facts, AccessContext* front) override;
   /// Ships the last changes, for two seconds at most.
   Task<void> settle() override;
+  void close() override;
 
   // Any loop. The caller has checked the requester's permission.
   Task<api::BackupReport> report();
@@ -50,11 +53,14 @@ class Backups final : public Subsystem {
 
  private:
   api::BackupState stored_state() const;
+  bool hears_leader() const;
   bool is_assigned() const;
+  bool is_default(const api::BackupState& state) const;
   Nanos tick();
   Task<JobResult> apply_configuration();
   Task<JobResult> record_clock();
   Task<JobResult> check_destination();
+  Task<JobResult> examine_directory();
   Task<backup::DestinationRisk> risk_on_main(std::string destination);
   Task<Result<std::string>> try_on_main(api::BackupSchedule schedule);
   Task<JobResult> assign(JobRun run);
@@ -73,6 +79,9 @@ class Backups final : public Subsystem {
   backup::BackupClock clock_;
   backup::ChangeLog log_;
   const std::unique_ptr<backup::BackupRunner> runner_;
+  backup::OwnDirectory directory_;
+  /// While this server leads: the unassigned servers that keep their own directories.
+  std::vector<backup::Progress> others_;
   backup::Roster roster_;              ///< While this server leads.
   backup::AssignmentCall assignment_;  ///< The leader's last word.
   Nanos assignment_heard_at_{};

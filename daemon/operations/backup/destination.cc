@@ -16,7 +16,7 @@ namespace {
 /// Returns why it failed, or "".
 Task<Result<std::string>> try_here(const ServerCore* core, api::BackupSchedule schedule) {
   const auto cancelled = std::make_shared<std::atomic<bool>>(false);
-  const auto repository = open_repository(schedule, core->seal, core->cluster_id(), cancelled);
+  const auto repository = open_repository(*core, schedule, cancelled);
   if (!repository) co_return repository.error().message;
   std::function<Result<void>()> work = [to = *repository, name = "trial-" + core->node_id] {
     return to->try_out(name);
@@ -31,16 +31,24 @@ Task<Result<std::string>> try_here(const ServerCore* core, api::BackupSchedule s
 
 Result<std::shared_ptr<Repository>> open_repository(
     const api::BackupSchedule& schedule, const Seal& seal, const std::string& cluster_id,
-    std::shared_ptr<const std::atomic<bool>> cancelled, std::vector<std::string> private_keys) {
+    std::shared_ptr<const std::atomic<bool>> cancelled, std::vector<std::string> private_keys,
+    const std::string& data_dir) {
   api::StoreAccess access{.destination = schedule.destination, .cancelled = std::move(cancelled)};
   if (!schedule.access_key_id.empty()) {
     auto secret = seal.reveal_text(schedule.secret_access_key);
     if (!secret) return fail(ErrorCode::failed, "this server cannot decrypt the secret access key");
     access.credentials = {schedule.access_key_id, std::move(*secret), {}};
   }
-  CONCLAVE_TRY_ASSIGN(auto store, open_guarded_store(std::move(access)));
+  CONCLAVE_TRY_ASSIGN(auto store, open_guarded_store(std::move(access), data_dir));
   return std::make_shared<Repository>(std::move(store), cluster_id,
                                       Keys{schedule.public_key, std::move(private_keys)});
+}
+
+Result<std::shared_ptr<Repository>> open_repository(
+    const ServerCore& core, const api::BackupSchedule& schedule,
+    std::shared_ptr<const std::atomic<bool>> cancelled) {
+  return open_repository(schedule, core.seal, core.cluster_id(), std::move(cancelled), {},
+                         core.data_dir);
 }
 
 bool has_other_access(const api::BackupSchedule& one, const api::BackupSchedule& other) {

@@ -16,7 +16,12 @@ namespace conclave::daemon::backup {
 /// No I/O. `schedule` has its secret sealed. `cancelled` may be null.
 Result<std::shared_ptr<Repository>> open_repository(
     const api::BackupSchedule& schedule, const Seal& seal, const std::string& cluster_id,
-    std::shared_ptr<const std::atomic<bool>> cancelled, std::vector<std::string> private_keys = {});
+    std::shared_ptr<const std::atomic<bool>> cancelled, std::vector<std::string> private_keys = {},
+    const std::string& data_dir = {});
+/// Opens it for a running server, which also watches the mount of a directory.
+Result<std::shared_ptr<Repository>> open_repository(
+    const ServerCore& core, const api::BackupSchedule& schedule,
+    std::shared_ptr<const std::atomic<bool>> cancelled);
 
 /// Whether the two differ in what decides if a server can store objects.
 bool has_other_access(const api::BackupSchedule& one, const api::BackupSchedule& other);

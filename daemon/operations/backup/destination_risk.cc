@@ -8,14 +8,10 @@
 #include "api/cloud/object_store/destination.h"
 #include "base/run/environment.h"
 #include "base/run/file.h"
+#include "daemon/operations/backup/mount_point.h"
 
 namespace conclave::daemon::backup {
 namespace {
-
-bool lies_within(std::string_view path, std::string_view directory) {
-  if (directory.empty() || !path.starts_with(directory)) return false;
-  return directory == "/" || path.size() == directory.size() || path[directory.size()] == '/';
-}
 
 struct Mount {
   std::string root;  ///< The directory of the file system that is mounted.
@@ -35,6 +31,13 @@ Mount mount_of(std::string_view path, const std::string& mounts) {
   return found;
 }
 
+}  // namespace
+
+bool lies_within(std::string_view path, std::string_view directory) {
+  if (directory.empty() || !path.starts_with(directory)) return false;
+  return directory == "/" || path.size() == directory.size() || path[directory.size()] == '/';
+}
+
 std::string canonical_or_same(const std::string& path) {
   if (path.empty()) return path;
   std::error_code error;
@@ -45,14 +48,12 @@ std::string canonical_or_same(const std::string& path) {
   return canonical;
 }
 
-}  // namespace
-
 DestinationRisk directory_risk(std::string_view directory, const UnsafePlaces& places) {
   const auto temporary = [](const std::string& place) {
     return DestinationRisk{
         "the destination is inside " + place +
-            ", which systemd deletes whenever this server stops: use S3, or a directory that the "
-            "unit lists in ReadWritePaths=",
+            ", which systemd deletes whenever this server stops: use S3, or a directory such as "
+            "/var/backups/conclave",
         true};
   };
   const Mount mount = mount_of(directory, places.mounts);
@@ -67,20 +68,27 @@ DestinationRisk directory_risk(std::string_view directory, const UnsafePlaces& p
           ", so the backups are lost together with the data: use S3 or another disk"};
 }
 
-bool is_default_directory(const std::string& directory, const std::string& data_dir) {
-  const std::string path = canonical_or_same(directory);
-  const auto beside = std::filesystem::path(canonical_or_same(data_dir)).parent_path() / "backups";
-  return path == canonical_or_same("/var/backups/conclave") || path == canonical_or_same(beside);
+std::string directory_of(std::string_view destination) {
+  const auto parsed = api::parse_destination(destination);
+  const auto* directory = parsed ? std::get_if<api::DirectoryDestination>(&*parsed) : nullptr;
+  return directory == nullptr ? "" : directory->path;
+}
+
+bool is_default_directory(std::string_view destination, const std::string& data_dir) {
+  const auto path = std::filesystem::path(directory_of(destination) + "/").lexically_normal();
+  std::error_code error;
+  return path == "/var/backups/conclave/" ||
+         path == std::filesystem::absolute(data_dir + "/../backups/", error).lexically_normal();
 }
 
 DestinationRisk destination_risk(std::string_view destination, const std::string& data_dir) {
-  const auto parsed = api::parse_destination(destination);
-  const auto* directory = parsed ? std::get_if<api::DirectoryDestination>(&*parsed) : nullptr;
-  if (directory == nullptr) return {};
-  return directory_risk(canonical_or_same(directory->path),
-                        {.data_dir = canonical_or_same(data_dir),
-                         .runtime_dir = canonical_or_same(variable("RUNTIME_DIRECTORY")),
-                         .mounts = read_file("/proc/self/mountinfo").value_or("")});
+  const std::string directory = canonical_or_same(directory_of(destination));
+  if (directory.empty()) return {};
+  const std::string point = unmounted_in_fstab(directory, read_file("/etc/fstab").value_or(""));
+  if (!point.empty()) return {"/etc/fstab lists " + point + ", but it is not mounted"};
+  return directory_risk(directory, {.data_dir = canonical_or_same(data_dir),
+                                    .runtime_dir = canonical_or_same(variable("RUNTIME_DIRECTORY")),
+                                    .mounts = read_file("/proc/self/mountinfo").value_or("")});
 }
 
 }  // namespace conclave::daemon::backup

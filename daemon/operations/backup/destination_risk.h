@@ -19,12 +19,19 @@ struct UnsafePlaces {
   std::string mounts;       ///< The text of /proc/self/mountinfo.
 };
 
+/// Whether `path` is `directory` or below it. Both are canonical. Pure.
+bool lies_within(std::string_view path, std::string_view directory);
+/// Follows the symbolic links in the part of `path` that exists. It may block.
+std::string canonical_or_same(const std::string& path);
+/// Returns "" unless the destination is a directory. Pure.
+std::string directory_of(std::string_view destination);
+
 /// `directory` is canonical. Pure.
 DestinationRisk directory_risk(std::string_view directory, const UnsafePlaces& places);
 
-/// Whether `directory` is a default of `conclave cluster init`, which each server has on its own
-/// disk: /var/backups/conclave, or `backups` beside the data directory. It may block.
-bool is_default_directory(const std::string& directory, const std::string& data_dir);
+/// Whether `destination` is a default of `conclave cluster init`, which each server has on its own
+/// disk: /var/backups/conclave, or `backups` beside the data directory. It only compares the names.
+bool is_default_directory(std::string_view destination, const std::string& data_dir);
 
 /// Judges any destination as this process sees it. It follows symbolic links, so it may block.
 DestinationRisk destination_risk(std::string_view destination, const std::string& data_dir);

@@ -16,6 +16,8 @@ std::string destination_subject(const std::string& destination);
 
 /// Like api::open_object_store(). A call to a directory is abandoned after two minutes, or a second
 /// after `access.cancelled` is set. Until that call returns, all others to the directory fail.
-Result<std::unique_ptr<api::ObjectStore>> open_guarded_store(api::StoreAccess access);
+/// With a server's `data_dir`, writing and listing fail while the mount is missing (mount_point.h).
+Result<std::unique_ptr<api::ObjectStore>> open_guarded_store(api::StoreAccess access,
+                                                             const std::string& data_dir = {});
 
 }  // namespace conclave::daemon::backup

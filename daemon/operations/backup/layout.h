@@ -27,6 +27,7 @@ namespace conclave::daemon::backup {
 inline constexpr const char* snapshots_folder = "snapshots/";
 inline constexpr const char* changes_folder = "changes/";
 inline constexpr const char* manifest_name = "manifest.json";
+inline constexpr const char* writer_mark_name = "writer";
 
 /// A place in the log. A recovery from a lost majority begins a new epoch, and may reuse indexes.
 struct Position {

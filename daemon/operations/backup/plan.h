@@ -26,8 +26,11 @@ struct Inventory {
 struct Reach {
   Position position = {};
   Nanos until{};
+  std::uint64_t snapshot_index = 0;
 
-  static Reach of(const StoredSnapshot& snapshot) { return {snapshot.position, snapshot.time}; }
+  static Reach of(const StoredSnapshot& snapshot) {
+    return {snapshot.position, snapshot.time, snapshot.position.index};
+  }
   bool is_continued_by(const StoredIncremental& incremental) const;
   void extend(const StoredIncremental& incremental);
 };

@@ -99,6 +99,12 @@ Result<Inventory> Repository::inventory() {
   return all;
 }
 
+bool Repository::is_emptied() {
+  if (is_remote()) return false;
+  const auto snapshots = store_->folders(path(snapshots_folder));
+  return snapshots && snapshots->empty();
+}
+
 Result<std::optional<Reach>> Repository::latest() {
   CONCLAVE_TRY_ASSIGN(const auto objects, list(snapshots_folder, ""));
   std::vector<StoredSnapshot> snapshots = complete_snapshots_in(objects);

@@ -37,8 +37,11 @@ class Repository {
   std::string path(std::string_view name) const { return folder_ + std::string(name); }
   bool encrypts() const { return !keys_.public_key.empty(); }
   bool decrypts() const { return !keys_.private_keys.empty(); }
+  bool is_remote() const { return store_->is_remote(); }
 
   Result<Inventory> inventory();
+  /// Whether this is a directory without any snapshot. Much cheaper than latest().
+  bool is_emptied();
   /// How far the newest snapshot can be carried; nullopt if there is none, or it is damaged.
   Result<std::optional<Reach>> latest();
   /// Whether the listed parts have the manifest's number and size. It does not read them.
@@ -56,6 +59,12 @@ class Repository {
   Result<void> discard(const StoredSnapshot& snapshot);
   /// Goes on after an object that cannot be deleted, and returns the first such error.
   Result<void> prune(Retention retention, Nanos now);
+
+  /// See own_directory.h.
+  Result<void> put_writer_mark(std::string_view mark) {
+    return store_->put(path(writer_mark_name), mark);
+  }
+  Result<std::string> get_writer_mark() { return get(writer_mark_name); }
 
   /// Writes, reads, lists and removes an object of that name.
   Result<void> try_out(const std::string& name);

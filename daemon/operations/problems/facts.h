@@ -58,6 +58,7 @@ struct Facts {
   api::AgentlessReport agentless = {};
   std::uint64_t held_leases = 0;  ///< Silent agents that the mass-failure guard keeps alive.
   std::optional<api::BackupReport> backups = {};
+  bool has_backups_on_each_server = false;  ///< The destination is a default directory.
   std::optional<api::VerificationReport> verification = {};
   api::etcd::StatusReport etcd = {};
   api::zookeeper::TreeReport zookeeper = {};

@@ -328,10 +328,10 @@ problems:
     backup_destination_unsafe:
       when: >-
         Backups go to a private temporary directory, into the data directory, or to a directory that
-        the servers do not share.
+        is not mounted or that the servers do not share.
       more: >-
-        The servers need not share the default directory of `cluster init`: `doctor` names the host
-        with the newest copy.
+        The servers need not share the default directory of `cluster init`: each keeps complete
+        backups there.
     backup_test_failed:
       when: The latest backup failed its scheduled test.
     recovery_unconfirmed:

@@ -55,19 +55,16 @@ class Backups(AdviceCase):
             give_own_directory(server, backups)
         self.site.start()
         self.shell(f"conclave backup schedule -to {backups}")
+        for server in self.site.members:
+            own = pathlib.Path(f"/proc/{server.process.pid}/root{backups}")
+            eventually(lambda own=own: any(own.glob("*/snapshots/*/manifest.json")),
+                       f"{server.node} has no snapshot", self.site)
 
-        def named_host() -> Member | None:
-            """The follower that has the last snapshot, once every server names it."""
-            last = self.site.must("GET", "/v1/operator/backup").json()["Last"]
+        def is_content() -> bool:
             reports = [one.run("doctor", *self.doctor_flags) for one in self.site.members]
-            return next((
-                host for host in self.site.followers()
-                if pathlib.Path(f"/proc/{host.process.pid}/root{backups}", last["Name"]).exists()
-                and all(one.returncode == 0 and f"{backups} on {host.node}." in one.stdout
-                        for one in reports)), None)
-        first = eventually(named_host, "doctor does not name the host", self.site)
-        self.shell(f"conclave operator raft transfer-leader -id {first.id()}")
-        eventually(lambda: named_host() not in (None, first), "it names the old host", self.site)
+            return all(one.returncode == 0 and f"Each server keeps them in {backups}." in one.stdout
+                       for one in reports)
+        eventually(is_content, "doctor does not accept the directories", self.site)
         self.shell(f"conclave backup schedule -to {backups}/other")
         self.find("backup_destination_unsafe")
 

@@ -22,3 +22,5 @@ conclave_process_test(NAME backup_proof SCRIPT proof_test.py ISOLATED TIMEOUT 60
 conclave_process_test(NAME backup_successor SCRIPT successor_test.py ISOLATED TIMEOUT 600
   ENVIRONMENT "${path}")
 conclave_process_test(NAME backup_clock SCRIPT clock_test.py TIMEOUT 600)
+conclave_process_test(NAME backup_default_directory SCRIPT default_directory_test.py TIMEOUT 900
+  OWN_NETWORK)

@@ -107,6 +107,9 @@ class Hangs(PlatformTest):
         self.assertIn(complaint, schedule(server.mount))
         eventually(lambda: complaint in " ".join(server.run("doctor").stdout.split()))
         self.assert_carries_on(server)
+        self.assert_writes(server.start())
+        server.recover()
+        eventually(lambda: server.get("/v1/operator/backup").json()["Last"], deadline_s=120)
 
     def resolver(self, server):
         def check(name, host):

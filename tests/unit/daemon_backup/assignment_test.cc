@@ -6,6 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "base/core/utc.h"
+#include "daemon/operations/backup/own_directory.h"
+
 namespace conclave::daemon::backup {
 namespace {
 
@@ -71,6 +74,31 @@ TEST_F(RosterTest, tries_every_server_in_turn_and_stays_with_one_that_works) {
   reply(0).progress = Progress{.error = "storage is away"};
   EXPECT_EQ(after(1s), "a");
   EXPECT_EQ(after(30s), "b");
+}
+
+TEST(OwnDirectories, a_moment_is_restorable_once_all_that_work_have_it) {
+  api::BackupReport report{.server = "a"};
+  EXPECT_EQ(add_own_directory(report, {.restorable_until = 7s}, 9s), 7s);
+  EXPECT_EQ(add_own_directory(report, {}, 9s), 9s) << "a new server has nothing yet";
+  EXPECT_EQ(report.server, "a");
+  EXPECT_EQ(add_own_directory(report, {.server = "b", .restorable_until = 1s, .error = "full"}, 9s),
+            9s);
+  EXPECT_EQ(report.server + " " + report.error, "b full");
+}
+
+TEST(OwnDirectories, a_server_that_has_not_seen_a_request_is_awaited) {
+  api::BackupReport report{.requests = 2};
+  add_own_directory(report, {.requests = 1, .error = "an earlier failure"}, 9s);
+  EXPECT_TRUE(report.running);
+  EXPECT_EQ(report.error, "");
+}
+
+TEST(OwnDirectories, only_a_fresh_mark_of_another_server_shows_sharing) {
+  const Nanos now = 1000h;
+  EXPECT_TRUE(shows_other_writer("b " + format_utc(now - 6s), "a", now));
+  const std::vector<std::string> marks = {"a " + format_utc(now), "b " + format_utc(now - 1min),
+                                          "b " + format_utc(now + 1min), "b soon", ""};
+  for (const std::string& mark : marks) EXPECT_FALSE(shows_other_writer(mark, "a", now)) << mark;
 }
 
 }  // namespace

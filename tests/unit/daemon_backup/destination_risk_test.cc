@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "daemon/operations/backup/mount_point.h"
+
 namespace conclave::daemon::backup::destination_risk_test {
 namespace {
 
@@ -41,6 +43,18 @@ TEST(DefaultBackupDirectory, is_that_of_the_package_or_beside_the_data) {
     EXPECT_TRUE(is_default_directory(directory, "/srv/c/data/")) << directory;
   for (const char* directory : {"/var/backups/conclave2", "/mnt/backups", "/srv/c/data/backups"})
     EXPECT_FALSE(is_default_directory(directory, "/srv/c/data/")) << directory;
+}
+
+TEST(BackupMount, is_missing_if_fstab_lists_it_and_nothing_is_mounted) {
+  const std::string fstab =
+      "/dev/sda1 / ext4 defaults 0 1\n"
+      "proc /proc proc defaults\n"
+      "#filer:/ /absent/old nfs defaults\n"
+      "/srv /absent/bound none bind\n"
+      "filer:/\t/absent/nas/ nfs nofail\n";
+  EXPECT_EQ(unmounted_in_fstab("/absent/nas/conclave", fstab), "/absent/nas");
+  for (const char* directory : {"/proc/1", "/absent/old", "/absent/bound", "/absent/nas2"})
+    EXPECT_EQ(unmounted_in_fstab(directory, fstab), "") << directory;
 }
 
 }  // namespace

@@ -118,7 +118,7 @@ constexpr Rule backup_table[] = {
      "conclave backup status"},
     {"backup_destination_unsafe", Severity::critical, Kind::node, backup_destination_unsafe,
      "{0} writes backups to a directory that is lost together with its data or at its next "
-     "restart, or that the other servers do not share.",
+     "restart, that is not mounted, or that the other servers do not share.",
      "Choose a bucket, or a directory on another disk that all servers mount.",
      "conclave backup schedule -to DESTINATION"},
     {"recovery_unconfirmed", Severity::critical, Kind::cluster, recovery_unconfirmed,
@@ -140,7 +140,7 @@ constexpr Rule backup_table[] = {
      "No verification of all replicas has passed for {1}.{2}", "{3}", "conclave operator verify"},
 };
 
-std::string backup_note(const api::BackupReport& report) {
+std::string backup_note(const api::BackupReport& report, bool is_on_each_server) {
   if (!report.enabled) return "Backups: off. `conclave backup schedule` turns them on.";
   if (report.is_paused) return "Backups: paused.";
   if (!report.last) return "Backups: no snapshot yet.";
@@ -149,7 +149,9 @@ std::string backup_note(const api::BackupReport& report) {
   if (!report.restorable_until.empty()) {
     line += fmt::format("; restorable until {} ago", age_text(report.lag_seconds));
   }
-  if (report.schedule && report.schedule->destination.starts_with('/')) {
+  if (report.schedule && is_on_each_server) {
+    line += ". Each server keeps them in " + printable(report.schedule->destination);
+  } else if (report.schedule && report.schedule->destination.starts_with('/')) {
     line += printable(fmt::format(". The newest copy is in {} on {}", report.schedule->destination,
                                   report.last->server));
   }
@@ -173,7 +175,7 @@ std::span<const Rule> backup_rules() { return backup_table; }
 
 std::vector<std::string> backup_notes(const Facts& facts) {
   std::vector<std::string> notes;
-  if (facts.backups) notes.push_back(backup_note(*facts.backups));
+  if (facts.backups) notes.push_back(backup_note(*facts.backups, facts.has_backups_on_each_server));
   if (facts.verification) notes.push_back(verification_note(*facts.verification));
   for (const std::string& kind : facts.state.withheld)
     notes.push_back(fmt::format("After a restore, {} are withheld for a grace period.", kind));

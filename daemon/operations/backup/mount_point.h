@@ -1,0 +1,24 @@
+#pragma once
+
+/// Keeps an empty mount point from passing for the file system that belongs there. Mount points are
+/// found by device numbers, so the bind mounts of a unit's sandbox do not count. Blocking; any
+/// thread.
+
+#include <string>
+
+#include "base/core/result.h"
+
+namespace conclave::daemon::backup {
+
+/// If a cluster's `folder` has snapshots on a file system other than those of / and the data
+/// directory, records that mount point in the data directory.
+void remember_mount(const std::string& folder, const std::string& data_dir);
+
+/// Fails if `folder` is below the recorded mount point, and nothing is mounted there.
+Result<void> check_mounted(const std::string& folder, const std::string& data_dir);
+
+/// Returns a mount point at or above `directory` that the text of /etc/fstab lists, and on which
+/// nothing is mounted; "" = none.
+std::string unmounted_in_fstab(const std::string& directory, const std::string& fstab);
+
+}  // namespace conclave::daemon::backup
