@@ -244,6 +244,7 @@ AgentClient AgentClient::as_host_owner() const {
   AgentClient host = *this;
   host.data_dir_ = std::make_shared<Descriptor>(std::move(*directory));
   host.options_.base_url = "unix://" + path;
+  host.is_quiet_ = std::make_shared<bool>(true);
   // An agent that was killed leaves the file behind.
   return host.with_timeout(host_probe_timeout).call("GET", "/v1/agent/live") ? host : *this;
 }

@@ -52,6 +52,7 @@ class OwnHost(unittest.TestCase):
                             f'acl {{ tokens {{ config_file_service_registration = "{token}" }} }}')
         self.check_log_shows_a_reload()
         self.assertIn("No problems found on this agent.", self.root.cli("doctor"))
+        self.assertEqual(self.root.cli("maint"), "")
         self.maint("-enable")
         eventually_equal(self.critical, IN_MAINTENANCE, self.cluster)
         self.assertIn(f"Name:   {self.root.host}", self.root.cli("maint"))
