@@ -20,6 +20,7 @@
 #include "base/run/blocking/bounded_output.h"
 #include "base/run/blocking/output_queue.h"
 #include "base/run/clock.h"
+#include "base/run/journal.h"
 #include "base/run/log_tap.h"
 
 namespace conclave {
@@ -46,8 +47,9 @@ constexpr std::array<LevelNames, 5> level_names{{{"[TRACE] ", "trace"},
 const LevelNames& names_of(LogLevel level) { return level_names[static_cast<std::size_t>(level)]; }
 
 /// Errors are ignored, because there is nowhere to report them.
-void write_to(int fd, std::string_view bytes) {
-  while (!bytes.empty()) {
+void write_to(int fd, LogLevel level, std::string_view lines) {
+  const std::string marked = with_journal_priority(fd, level, lines);
+  for (std::string_view bytes = marked; !bytes.empty();) {
     const ssize_t written = ::write(fd, bytes.data(), bytes.size());
     if (written < 0 && errno == EINTR) continue;
     if (written < 0) return;
@@ -180,8 +182,8 @@ void start_log(LogLevel level, bool json) {
   update_lowest();
   state().json.store(json);
   if (!state().outputs.empty()) return;
-  state().outputs.push_back(
-      start_output([](LogLevel, std::string_view line) { write_to(STDOUT_FILENO, line); }));
+  state().outputs.push_back(start_output(
+      [](LogLevel its_level, std::string_view line) { write_to(STDOUT_FILENO, its_level, line); }));
   for (const LogCopy& copy : state().copies) state().outputs.push_back(start_output(copy));
   state().copies.clear();
 }
@@ -207,7 +209,7 @@ void stop_log() {
 
 void print_beside_log(std::string_view text) {
   const Outputs outputs = running_outputs();
-  if (outputs.empty()) return write_to(STDOUT_FILENO, text);
+  if (outputs.empty()) return write_to(STDOUT_FILENO, LogLevel::info, text);
   outputs.front()->add(LogLevel::info, text);
   outputs.front()->flush(system_clock().boot_now() + print_wait_max);
 }
@@ -233,7 +235,7 @@ void write_log(LogLevel level, std::string_view component, std::string_view line
     return;
   }
   lock.unlock();
-  write_to(STDERR_FILENO, bytes);
+  write_to(STDERR_FILENO, level, bytes);
 }
 
 std::uint64_t dropped_log_lines() {
@@ -295,7 +297,7 @@ void die(std::string_view component, std::string_view sentence) {
   exit_soon(1);
   write_log(LogLevel::error, component, sentence);
   stop_log();
-  write_to(STDERR_FILENO, fmt::format("conclave: {}: {}\n", component, sentence));
+  write_to(STDERR_FILENO, LogLevel::error, fmt::format("conclave: {}: {}\n", component, sentence));
   std::_Exit(1);
 }
 
