@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "base/core/host_port.h"
+#include "base/net/address.h"
 #include "base/net/connect.h"
 #include "base/net/names.h"
 #include "base/net/tls/tls_error.h"
@@ -32,6 +33,9 @@ namespace {
 
 /// A patient connection waits for one to two of these.
 constexpr Nanos patience_step = std::chrono::milliseconds(2);
+/// A longer wait gets keep-alive probes, because nothing else reveals that the peer has rebooted.
+constexpr Nanos unprobed_wait_max = std::chrono::minutes(1);
+constexpr KeepAlive long_wait_keep_alive{.idle_s = 15, .interval_s = 15, .probes = 9};
 
 std::string endpoint_text(const asio::generic::stream_protocol::endpoint& endpoint) {
   if (endpoint.protocol().family() == AF_UNIX) {
@@ -73,7 +77,12 @@ Connection::Connection(Private, Loop& loop, Nanos deadline, Reach reach)
       timer_(loop.executor()) {}
 
 void Connection::arm(Nanos until) {
-  timer_.expires_after(until - system_clock().boot_now());
+  const Nanos wait = until - system_clock().boot_now();
+  if (wait > unprobed_wait_max) {
+    set_socket_option(socket_.native_handle(), SOL_SOCKET, SO_KEEPALIVE, 1);
+    set_keep_alive(socket_.native_handle(), long_wait_keep_alive);
+  }
+  timer_.expires_after(wait);
   timer_.async_wait([weak = weak_from_this()](boost::system::error_code error) {
     const auto self = weak.lock();
     if (!self || error) return;

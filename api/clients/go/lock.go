@@ -1,6 +1,6 @@
 // Package conclave holds a fair lock of a Conclave cluster while a function runs.
 //
-//	err := conclave.WithLock(ctx, "shop/report", conclave.Options{Wait: time.Minute},
+//	err := conclave.WithLock(ctx, "web/report", conclave.Options{Wait: time.Minute},
 //		func(ctx context.Context, fence uint64) error { return save(ctx, fence) })
 //
 // The guide is docs/use/libraries.md in Conclave's repository. Comments cite its rules by number.
@@ -22,10 +22,12 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 )
 
@@ -79,6 +81,7 @@ const (
 	serverWaitMax = 24 * time.Hour
 	pause         = 200 * time.Millisecond // Between attempts, and between looks at the clock.
 	keepAlive     = 3 * time.Second        // Only keepalives reveal a dead host to a waiter.
+	keepAlivesMax = 3                      // The host is dead if it answers none of these.
 	replyMaxBytes = 4096
 )
 
@@ -470,8 +473,15 @@ func newEndpoint(address, caFile string, timeout time.Duration) (endpoint, error
 		return endpoint{}, err
 	}
 	dialer := net.Dialer{Timeout: timeout, KeepAlive: keepAlive}
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		link, err := dialer.DialContext(ctx, network, address)
+		if tcp, ok := link.(*net.TCPConn); ok {
+			limitKeepAlives(tcp, syscall.SetsockoptInt)
+		}
+		return link, err
+	}
 	e := endpoint{u.String(), &http.Transport{
-		DialContext: dialer.DialContext, TLSHandshakeTimeout: timeout, DisableKeepAlives: true,
+		DialContext: dial, TLSHandshakeTimeout: timeout, DisableKeepAlives: true,
 	}}
 	switch u.Scheme {
 	case "https":
@@ -483,6 +493,30 @@ func newEndpoint(address, caFile string, timeout time.Duration) (endpoint, error
 		}
 	}
 	return e, err
+}
+
+// keepAliveOptions has TCP_KEEPINTVL and TCP_KEEPCNT, which package syscall lacks on some systems.
+var keepAliveOptions = map[string]struct{ interval, count int }{
+	"darwin":  {0x101, 0x102},
+	"freebsd": {0x200, 0x400},
+	"linux":   {5, 6},
+	"netbsd":  {5, 6},
+	"windows": {17, 16},
+}
+
+// limitKeepAlives does the work of net.KeepAliveConfig, which would need Go 1.23. The type of a
+// socket differs between systems. After an error, the system's slower defaults apply.
+func limitKeepAlives[Socket ~int | ~uintptr](link *net.TCPConn,
+	setOption func(socket Socket, level, option, value int) error) {
+	options, isKnown := keepAliveOptions[runtime.GOOS]
+	raw, err := link.SyscallConn()
+	if !isKnown || err != nil {
+		return
+	}
+	_ = raw.Control(func(fd uintptr) {
+		_ = setOption(Socket(fd), syscall.IPPROTO_TCP, options.interval, int(keepAlive.Seconds()))
+		_ = setOption(Socket(fd), syscall.IPPROTO_TCP, options.count, keepAlivesMax)
+	})
 }
 
 // The variables mean the same as for the conclave command.
