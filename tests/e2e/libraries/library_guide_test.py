@@ -1,4 +1,5 @@
-"""Follows docs/use/libraries.md verbatim, offline: installs each library and runs its examples."""
+"""Follows docs/use/libraries.md verbatim, offline: installs each library and runs its examples,
+as the application web on the agent of the guide's cluster."""
 
 import pathlib
 import re
@@ -8,8 +9,8 @@ import sys
 import tempfile
 import unittest
 
+import guide_cluster
 from holders import ENVIRONMENT, ROOT
-from server_process import ServerProcess
 from waiting import eventually
 
 
@@ -21,11 +22,12 @@ def blocks(language: str) -> list[str]:
 class Guide(unittest.TestCase):
     def setUp(self) -> None:
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.server = self.enterContext(ServerProcess(dev=True))
+        self.folder.chmod(0o755)
+        self.web = guide_cluster.GuideCluster(self).application("web")
         shutil.copytree(ROOT / "api/clients", self.folder / "clone/api/clients")
         # pip builds with the system's `wheel`. For pip, "0" turns the isolation off.
         self.environment = ENVIRONMENT | {
-            "REPOSITORY": f"{self.folder}/clone", "CONSUL_HTTP_ADDR": self.server.address,
+            "REPOSITORY": f"{self.folder}/clone",
             "PATH": f"{self.folder}/venv/bin:{ENVIRONMENT['PATH']}", "GOPROXY": "off",
             "GOFLAGS": "-buildvcs=false", "GIT_CONFIG_GLOBAL": "/dev/null",
             "PIP_NO_INDEX": "1", "PIP_NO_BUILD_ISOLATION": "0", "PIP_NO_CACHE_DIR": "1"}
@@ -36,10 +38,17 @@ class Guide(unittest.TestCase):
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done.stdout
 
+    def on_agent(self, command: str) -> list[str]:
+        # The parents of a temporary folder may be closed to the user.
+        self.web.host.path("/srv/program").mkdir(exist_ok=True)
+        subprocess.run(self.web.host.inside("mount", "--bind", str(self.folder), "/srv/program"),
+                       check=True)
+        return self.web.inside("env", "--chdir=/srv/program", *command.split())
+
     def expect_report(self, command: str) -> None:
-        self.assertRegex(self.shell(command),
+        self.assertRegex(subprocess.check_output(self.on_agent(command), text=True),
                          r"^saving north with fence (\d+)\nsaving south with fence \1\n$")
-        self.assertEqual(self.server.get("/v1/locks").json(), [])
+        self.assertEqual(self.web.request("GET", "/v1/locks").json(), [])
 
     def expect_regained_lock(self, command: str) -> None:
         def fences() -> list[int]:
@@ -47,12 +56,12 @@ class Guide(unittest.TestCase):
         log = self.folder / "log"
         with log.open("w") as out:
             leader = self.enterContext(subprocess.Popen(
-                command.split(), cwd=self.folder, env=self.environment, stdout=out, stderr=out))
+                self.on_agent(command), stdout=out, stderr=out))
         self.addCleanup(leader.kill)
         first = eventually(fences, "no leader")[0]
-        self.server.delete(f"/v1/lock/shop/leader?fence={first}&all")
+        self.web.request("DELETE", f"/v1/lock/web/leader?fence={first}&all")
         eventually(lambda: fences()[-1] > first, "no new fence")
-        self.assertIn('lock "shop/leader" is lost', log.read_text())
+        self.assertIn('lock "web/leader" is lost', log.read_text())
 
     def test_python_installs_with_its_types_and_runs_the_examples(self) -> None:
         self.shell("cd clone; git init; git add .; git -c user.name=t -c user.email=t commit -m t")
@@ -65,11 +74,11 @@ class Guide(unittest.TestCase):
             (self.folder / f"{name}.py").write_text(text)
         findings = self.shell("mypy --strict --python-executable venv/bin/python *.py", code=1)
         self.assertRegex(findings, r'^wrong.py:3: error: Argument "wait".*\nFound 1 error')
-        self.expect_report("python report.py")
-        self.expect_regained_lock("python leader.py")
+        self.expect_report("venv/bin/python report.py")
+        self.expect_regained_lock("venv/bin/python leader.py")
 
     def test_go_builds_from_a_clone_and_runs_the_examples(self) -> None:
-        self.shell("go mod init shop\n" + blocks("bash")[1])
+        self.shell("go mod init web\n" + blocks("bash")[1])
         for name, text in zip(("report", "leader"), blocks("go"), strict=True):
             (self.folder / "main.go").write_text(text)
             self.shell(f"go build -ldflags=-w -o {name}")
@@ -78,4 +87,4 @@ class Guide(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    guide_cluster.main()

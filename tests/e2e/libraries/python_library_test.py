@@ -1,5 +1,8 @@
-"""Tests the parts that only the Python library has: forks, exceptions, and its clocks."""
+"""Tests the parts that only the Python library has: forks, exceptions, decorators and clocks."""
 
+import asyncio
+import contextlib
+import functools
 import os
 import signal
 import sys
@@ -7,6 +10,7 @@ import threading
 import time
 import types
 import unittest
+from collections.abc import AsyncIterator, Iterator
 from unittest import mock
 
 from holders import ENVIRONMENT, SOURCES
@@ -76,6 +80,63 @@ class PythonLibrary(unittest.TestCase):
             pass
         self.assertRaisesRegex(LockLost, "ended with its block", held.check)
         self.assertFalse(held.lost.is_set())
+
+    def test_a_decorated_function_takes_the_lock_for_each_call(self) -> None:
+        holders = lock("a", ttl=TTL_S)(self.listed)
+        (first,), (second,) = holders("Holders"), holders(part="Holders")
+        self.assertLess(first, second)
+        self.assertEqual((holders.__name__, self.listed("Holders")), ("listed", []))
+
+    def test_a_decorator_refuses_a_body_that_would_run_after_the_call(self) -> None:
+        ran = []
+
+        async def coroutine() -> None:
+            ran.append("coroutine")
+
+        def generator() -> Iterator[None]:
+            yield ran.append("generator")
+
+        async def stream() -> AsyncIterator[None]:
+            yield ran.append("stream")
+
+        async def call_each() -> None:
+            for function in (lambda: coroutine(), lambda: generator(), lambda: stream(),
+                             lambda: asyncio.create_task(coroutine()),
+                             contextlib.contextmanager(generator),
+                             contextlib.asynccontextmanager(stream)):
+                self.assertRaises(TypeError, lock("a", ttl=TTL_S)(function))
+                await asyncio.sleep(0)
+        for function in (coroutine, generator, stream, functools.partial(coroutine)):
+            self.assertRaises(TypeError, lock("a"), function)
+        asyncio.run(call_each())
+        self.assertEqual((ran, self.listed("Holders")), ([], []))
+
+    def test_a_task_keeps_its_lock_while_it_awaits_and_no_other_task_enters(self) -> None:
+        async def enter(wait: float | None) -> None:
+            with lock("a", ttl=TTL_S, wait=wait):
+                pass
+
+        async def enter_asynchronously() -> None:
+            async with lock("a"):
+                pass
+
+        async def hold() -> None:
+            with lock("a", ttl=TTL_S) as held:
+                errors = await asyncio.gather(enter(0), enter(None), enter_asynchronously(),
+                                              return_exceptions=True)
+                self.assertEqual(list(map(type, errors)), [LockBusy, RuntimeError, TypeError])
+                self.assertEqual(self.listed("Holders"), [held.fence])
+            await enter(None)
+        asyncio.run(hold())
+
+    def test_only_the_end_of_its_own_block_releases_a_lock(self) -> None:
+        shared = lock("a", ttl=TTL_S)
+        with shared as held:
+            self.assertRaises(RuntimeError, shared.__enter__)
+            held.check()
+        held = lock("a", ttl=TTL_S).__enter__()  # The context manager is garbage now.
+        self.addCleanup(held._finish)
+        self.assertEqual(self.listed("Holders"), [held.fence])
 
     def test_an_interrupted_waiter_leaves_the_queue_and_no_thread(self) -> None:
         handled = []

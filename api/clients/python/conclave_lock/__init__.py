@@ -1,6 +1,6 @@
 """Holds a fair lock of a Conclave cluster while a block of code runs.
 
-    with conclave_lock.lock("shop/report", wait=60) as held:
+    with conclave_lock.lock("web/report", wait=60) as held:
         for row in rows:
             held.check()
             save(row, fence=held.fence)
@@ -12,19 +12,22 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import functools
 import http.client
+import inspect
 import logging
 import math
 import os
 import queue
 import socket
 import ssl
+import sys
 import threading
 import time
 import urllib.parse
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from http import HTTPStatus
-from typing import NamedTuple, NoReturn
+from typing import Any, NamedTuple, NoReturn, TypeVar, cast
 
 __all__ = ["Held", "LockBusy", "LockDenied", "LockError", "LockLost", "LockUnavailable",
            "exit_process", "lock"]
@@ -41,6 +44,10 @@ _PAUSE_S = 0.2  # The time between attempts, and between looks at the clock.
 _REPLY_MAX_BYTES = 4096
 
 _log = logging.getLogger(__name__)
+
+_Function = TypeVar("_Function", bound=Callable[..., Any])
+# The locks that coroutines hold, each with its event loop, name and addresses.
+_held_in_loops: dict[Held, object] = {}
 
 
 class LockError(Exception):
@@ -63,12 +70,14 @@ class LockLost(LockError):
     """Another client may have got the lock while the block ran."""
 
 
-@contextlib.contextmanager
 def lock(name: str, *, wait: float | None = None, ttl: float = 20,
          addresses: Sequence[str] = (), token: str | None = None,
          ca_file: str | os.PathLike[str] | None = None,
-         on_overrun: Callable[[], object] | None = None) -> Iterator[Held]:
+         on_overrun: Callable[[], object] | None = None) -> _Lock:
     """Waits for the lock, renews it during the `with` block, and releases it. Not reentrant.
+
+    As a decorator, it holds the lock during each call of a plain function. It raises TypeError for
+    coroutines and generators, whose bodies would run after the call.
 
     wait:       Seconds to wait for the lock. None is no limit, and 0 takes only a free lock.
     ttl:        Seconds after which the servers free the lock of a silent holder; at least 1.
@@ -80,25 +89,87 @@ def lock(name: str, *, wait: float | None = None, ttl: float = 20,
 
     Raises a LockError, ValueError for a bad argument or variable, or OSError for a bad file.
     """
-    if not 1 <= ttl < math.inf:
-        raise ValueError(f"ttl must be at least 1 second, and finite: {ttl}")
-    if wait is not None and not wait >= 0:
-        raise ValueError(f"wait must be None, or 0 or more seconds: {wait}")
-    client = _Client(name, ttl, addresses, token, ca_file)
-    held = _acquire(client, math.inf if wait is None else wait)
-    try:
-        _spawn(held._keep_renewing)
-        _spawn(lambda: held._watch_clock(on_overrun))
-        yield held
-    except BaseException as error:
-        loss = held._finish()
-        if loss and not isinstance(error, Exception):
-            _log.error("%s", loss)  # KeyboardInterrupt and SystemExit must still end the program.
-        elif loss and not isinstance(error, LockLost):
+    return _Lock(lambda: _Client(name, ttl, addresses, token, ca_file),
+                 math.inf if wait is None else wait, on_overrun)
+
+
+class _Lock:
+    """The result of lock(). It serves one `with` block, or any number of decorated calls."""
+
+    def __init__(self, new_client: Callable[[], _Client], wait: float,
+                 on_overrun: Callable[[], object] | None) -> None:
+        self._new_client, self._wait, self._on_overrun = new_client, wait, on_overrun
+        self._used = threading.Lock()
+
+    def __enter__(self) -> Held:
+        if not self._wait >= 0:
+            raise ValueError(f"wait must be None, or 0 or more seconds: {self._wait}")
+        if not self._used.acquire(blocking=False):
+            raise RuntimeError("each `with` block needs its own call of lock()")
+        client, loop = self._new_client(), _running_loop()
+        claim = (loop, client.name, set(client.addresses))
+        if self._wait == math.inf and claim in _held_in_loops.copy().values():
+            raise RuntimeError(f'a task of this event loop holds lock "{client.name}", so waiting '
+                               "would block both for ever; use asyncio.to_thread()")
+        self._held = held = _acquire(client, self._wait)
+        try:
+            if loop:
+                _held_in_loops[held] = claim
+            _spawn(held._keep_renewing)
+            _spawn(lambda: held._watch_clock(self._on_overrun))
+        except BaseException:
+            self.__exit__(*sys.exc_info())
+            raise
+        return held
+
+    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None,
+                 traceback: object) -> None:
+        _held_in_loops.pop(self._held, None)
+        loss = self._held._finish()
+        if loss is None or isinstance(error, LockLost):
+            return
+        if error is None:  # Rule 8.
+            raise loss
+        elif isinstance(error, Exception):
             raise loss from error
-        raise
-    if loss := held._finish():  # Rule 8.
-        raise loss
+        else:
+            _log.error("%s", loss)  # An exit or a cancellation must still take effect.
+
+    def __call__(self, function: _Function) -> _Function:
+        refusal = (f"lock() cannot decorate {getattr(function, '__qualname__', function)}: a "
+                   "coroutine or generator would run after the release. Use `with lock()` in it")
+        if (inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function)
+                or inspect.isasyncgenfunction(function)):
+            raise TypeError(refusal)
+
+        @functools.wraps(function)
+        def locked(*args: object, **keywords: object) -> object:
+            with _Lock(self._new_client, self._wait, self._on_overrun):
+                result = function(*args, **keywords)
+                if _discard_if_deferred(result):
+                    raise TypeError(refusal)
+                return result
+        return cast(_Function, locked)
+
+
+def _discard_if_deferred(result: Any) -> bool:
+    """Returns whether `result` is work that has yet to run, and keeps it from running."""
+    if type(result).__module__ == "contextlib":  # @contextmanager wraps a generator.
+        result = getattr(result, "gen", result)
+    if inspect.iscoroutine(result) or inspect.isgenerator(result):
+        result.close()
+        return True
+    if inspect.isawaitable(result) and hasattr(result, "cancel"):  # A task starts by itself.
+        result.cancel()
+    return inspect.isawaitable(result) or inspect.isasyncgen(result)
+
+
+def _running_loop() -> object:
+    """Returns this thread's event loop, or None. Other programs need not import asyncio."""
+    try:
+        return sys.modules["asyncio"].get_running_loop()
+    except (KeyError, AttributeError, RuntimeError):
+        return None
 
 
 def exit_process() -> NoReturn:
@@ -271,6 +342,8 @@ class _Client:
 
     def __init__(self, name: str, ttl: float, addresses: Sequence[str], token: str | None,
                  ca_file: str | os.PathLike[str] | None) -> None:
+        if not 1 <= ttl < math.inf:
+            raise ValueError(f"ttl must be at least 1 second, and finite: {ttl}")
         self.name, self.ttl = name, ttl
         addresses = addresses or _variable("HTTP_ADDR") or "127.0.0.1:8500"
         self.addresses = [_parse_address(text)
