@@ -7,10 +7,12 @@
 
 #include <array>
 #include <chrono>
+#include <iostream>
 #include <utility>
 
 #include "base/core/assert.h"
 #include "base/run/clock.h"
+#include "cli/commands/reporter.h"
 
 namespace conclave::cli {
 namespace {
@@ -21,8 +23,7 @@ constexpr Nanos family_poll_interval = std::chrono::milliseconds(20);
 constexpr Nanos long_family_wait = std::chrono::seconds(1);
 
 void print_wrapper_notice(std::string_view sentence) {
-  [[maybe_unused]] const auto written =
-      write_all(STDERR_FILENO, fmt::format("conclave: {}\n", sentence), "standard error");
+  Reporter(std::cerr).say(LogLevel::warn, sentence);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/printable.h"
+#include "cli/commands/reporter.h"
 
 namespace conclave::cli {
 namespace {
@@ -138,8 +139,8 @@ int run_command(const Command& command, Terminal& terminal, const Arguments& com
   if (command.needs_client) specs.insert(specs.end(), client_flags().begin(), client_flags().end());
   const auto flags = parse_flags(specs, command_line);
   if (!flags) {
-    terminal.err << flags.error().message << "\n" << command.flag_hint << "\n";
-    return failure;
+    return complain(terminal, fmt::format("{}\n{}", flags.error().message, command.flag_hint),
+                    failure);
   }
   if (flags->help()) {
     terminal.out << (terminal.is_screen ? screen_help_text(command) : full_help_text(command));
@@ -155,12 +156,12 @@ int run_command(const Command& command, Terminal& terminal, const Arguments& com
   if (!checked) return complain(terminal, checked.error().message, failure);
   const auto code = command.run({terminal, command_line, *flags, client ? &*client : nullptr});
   if (code) return *code;
-  terminal.err << command.error_prefix;
-  return complain(terminal, printable(code.error().message), failure);
+  return complain(terminal, std::string(command.error_prefix) + printable(code.error().message),
+                  failure);
 }
 
 int complain(Terminal& terminal, std::string_view text, int code) {
-  terminal.err << text << "\n";
+  print_diagnostic(terminal.err, LogLevel::error, text);
   return code;
 }
 

@@ -12,6 +12,7 @@
 #include "api/model/agent_member.h"
 #include "base/core/assert.h"
 #include "base/core/backoff.h"
+#include "base/core/printable.h"
 #include "base/run/clock.h"
 #include "base/run/sleep.h"
 #include "cli/commands/catalog/service_flags.h"
@@ -24,13 +25,16 @@ namespace {
 constexpr Nanos registration_pause = std::chrono::milliseconds(100);
 constexpr Nanos registration_request_min = std::chrono::seconds(1);
 constexpr Nanos registration_request_max = std::chrono::seconds(5);
+/// An agent may take this long to write an instance to the catalog before that is reported.
+constexpr Nanos listing_time_max = std::chrono::seconds(5);
+constexpr Backoff listing_backoff{registration_pause, listing_time_max};
 
 using HealthChecks = std::vector<api::HealthCheck>;
 
 }  // namespace
 
 Registration::Registration(Loop& loop, const Terminal& terminal, const AgentClient& client,
-                           api::ServiceDefinition service, Condition& changed, Say say)
+                           api::ServiceDefinition service, Condition& changed, Reporter& reporter)
     : loop_(loop),
       terminal_(terminal),
       client_(client),
@@ -40,7 +44,7 @@ Registration::Registration(Loop& loop, const Terminal& terminal, const AgentClie
       period_(service_.check->ttl / 3),
       request_limit_(std::clamp(period_ / 2, registration_request_min, registration_request_max)),
       changed_(changed),
-      say_(std::move(say)) {
+      reporter_(reporter) {
   agent_.keep_connection();
 }
 
@@ -64,9 +68,20 @@ void Registration::enter(Delivery next) {
       {accepted, resending}, {accepted, replaced}, {resending, accepted},  {replaced, resending}};
   CONCLAVE_ASSERT(std::ranges::count(allowed, std::pair(delivery_, next)) == 1);
   delivery_ = next;
+  listing_ = Listing::outdated;
 }
 
-void Registration::start() { loop_.spawn("heartbeats", keep_renewing()); }
+void Registration::start() {
+  loop_.spawn("heartbeats", keep_renewing());
+  loop_.spawn("listing", keep_confirming());
+}
+
+std::string Registration::caveat() const {
+  if (listing_ == Listing::listed) return "";
+  if (delivery_ == Delivery::replaced) return "another conclave run has taken over " + service_.id;
+  return service_.id +
+         (was_listed_ ? " is not up to date in the catalog" : " is not registered yet");
+}
 
 void Registration::set_health(agent::CheckResult health) {
   health_ = std::move(health);
@@ -98,20 +113,77 @@ Task<void> Registration::keep_renewing() {
     const bool had_output = !health_.output.empty();
     const Nanos due = clock.boot_now() + period_;
     if (const Result<void> renewed = co_await renew(); !renewed) {
+      listing_ = Listing::outdated;
       note_failure("update", renewed.error());
       co_await sleep_for(loop_, pause);
       pause = Backoff{registration_pause, period_}.after(pause);
       continue;
     }
     pause = registration_pause;
-    if (phase_ == Phase::serving && std::exchange(failure_, std::nullopt)) {
-      say_("The registration is up to date again.");
-    }
+    co_await review_listing();
     while (health_.status == status && (had_output || health_.output.empty()) &&
            clock.boot_now() < due) {
       co_await health_changed_.wait_for(due - clock.boot_now());
     }
   }
+}
+
+/// An agent answers the probe by itself, so a listed instance costs the servers no reads.
+Task<void> Registration::review_listing() {
+  if (phase_ != Phase::serving || delivery_ != Delivery::accepted) co_return;
+  if (listing_ == Listing::listed) {
+    const auto ready = co_await agent_.get("/v1/agent/ready", {}, request_limit_);
+    if (ready || !is_transient(ready.error())) co_return;
+  }
+  listing_ = Listing::expected;
+  listing_due_.notify_all();
+}
+
+Task<void> Registration::keep_confirming() {
+  const auto is_due = [this] { return phase_ == Phase::serving && listing_ == Listing::expected; };
+  for (;;) {
+    while (!is_due()) co_await listing_due_.wait_for(server_wait_max);
+    const Nanos late_at = system_clock().boot_now() + listing_time_max;
+    for (std::uint64_t attempts = 1; is_due(); ++attempts) {
+      const Result<bool> found = co_await find_in_catalog();
+      if (!is_due()) break;
+      if (!found) {
+        note_failure("update", found.error());
+      } else if (*found) {
+        listing_ = Listing::listed;
+        was_listed_ = true;
+        const std::string news = std::exchange(announcement_, {});
+        if (!news.empty() && !reporter_.is_failing()) reporter_.say(LogLevel::info, news);
+        reporter_.succeeded(news.empty() ? "The registration is up to date again." : news);
+      } else if (system_clock().boot_now() >= late_at) {
+        note_failure("update",
+                     {ErrorCode::unavailable,
+                      "the agent has not written it to the catalog; see the agent's log"});
+      }
+      co_await sleep_for(loop_, listing_backoff.delay(attempts));
+    }
+  }
+}
+
+/// Registering needs no permission to read nodes, and without it the catalog hides the instance.
+/// The servers' response then has to suffice.
+Task<Result<bool>> Registration::find_in_catalog() {
+  api::ClientRequest request =
+      client_.request("GET", "/v1/health/checks/" + escape_path(service_.name),
+                      {{"filter", "CheckID == " + in_quotes(check_id_)}});
+  request.timeout = request_limit;
+  const auto response = co_await terminal_.http_task(loop_, std::move(request));
+  if (!response) co_return std::unexpected(no_response(client_.address(), response.error()));
+  if (response->status != 200) {
+    const Error error = unexpected_response(*response);
+    if (lacks_permission(error)) co_return true;
+    co_return std::unexpected(error);
+  }
+  CONCLAVE_CO_TRY_ASSIGN(const auto checks, decode_answer<HealthChecks>(response->body));
+  const bool may_be_hidden = client_.has_token()
+                                 ? response->header("x-consul-results-filtered-by-acls") == "true"
+                                 : response->header("x-consul-default-acl-policy") == "deny";
+  co_return may_be_hidden || !checks.empty();
 }
 
 Task<Result<void>> Registration::renew() {
@@ -152,8 +224,10 @@ Task<Result<void>> Registration::take_over() {
   for (const api::HealthCheck& check : checks) {
     if (replaces_all || phase_ != Phase::serving) break;
     if (check.check_id.starts_with(agent::service_maintenance_prefix)) {
-      say_(fmt::format("{0} is in maintenance. To end that: conclave maint -disable -service {0}",
-                       service_.id));
+      reporter_.say(
+          LogLevel::warn,
+          fmt::format("{0} is in maintenance. To end that: conclave maint -disable -service {0}",
+                      service_.id));
     } else if (check.check_id != check_id_ && !check.service_id.empty()) {
       CONCLAVE_CO_TRY(co_await put("/v1/agent/check/deregister/" + escape_path(check.check_id)));
     }
@@ -188,10 +262,10 @@ Task<Result<void>> Registration::send_registration(bool replaces_checks) {
     if (!address) co_return fail(sent.error().message, address.error());
     service.address = std::move(*address);
   }
-  failure_.reset();
-  say_(fmt::format("Registered {}{}{}.", service.id, service.address.empty() ? "" : " at ",
-                   service.address));
-  for (const std::string& warning : service_flags::meta_warnings(service)) say_(warning);
+  announcement_ = fmt::format("Registered {}{}{}.", service.id,
+                              service.address.empty() ? "" : " at ", service.address);
+  for (const std::string& warning : service_flags::meta_warnings(service))
+    reporter_.say(LogLevel::warn, warning);
   co_return Result<void>();
 }
 
@@ -267,11 +341,12 @@ Task<Result<bool>> Registration::try_to_remove() {
   if (found.owner != Owner::this_wrapper) co_return !may_still_arrive;
   if (found.has_operator_maintenance) {
     CONCLAVE_CO_TRY(co_await send_heartbeat());
-    say_(fmt::format("{} stays registered, to keep its maintenance.", service_.id));
+    reporter_.say(LogLevel::info,
+                  fmt::format("{} stays registered, to keep its maintenance.", service_.id));
     co_return true;
   }
   CONCLAVE_CO_TRY(co_await put("/v1/agent/service/deregister/" + escape_path(service_.id)));
-  say_(fmt::format("Deregistered {}.", service_.id));
+  reporter_.say(LogLevel::info, fmt::format("Deregistered {}.", service_.id));
   co_return !may_still_arrive;
 }
 
@@ -280,7 +355,8 @@ Task<Result<Ownership>> Registration::find_owner() {
   const Ownership ownership = ownership_of(checks, check_id_);
   if (ownership.owner == Owner::other_wrapper && delivery_ == Delivery::accepted) {
     enter(Delivery::replaced);
-    say_(fmt::format("Another conclave run has taken over {}.", service_.id));
+    reporter_.say(LogLevel::warn,
+                  fmt::format("Another conclave run has taken over {}.", service_.id));
   }
   if (ownership.has_our_maintenance && ownership.owner != Owner::this_wrapper) {
     CONCLAVE_CO_TRY(co_await set_maintenance(false));
@@ -316,8 +392,10 @@ Task<Result<void>> Registration::put(std::string path, AgentTasks::Query query, 
 void Registration::note_failure(std::string_view doing, const Error& error) {
   // A new connection lets a load balancer choose another server.
   agent_.keep_connection();
-  if (std::exchange(failure_, error.code) == error.code) return;
-  say_(fmt::format("Cannot {} {}, will retry: {}", doing, service_.id, error.message));
+  const bool is_unregistered = !was_listed_ && phase_ == Phase::serving;
+  reporter_.failed(is_unregistered ? fmt::format("{} is not registered, will retry", service_.id)
+                                   : fmt::format("Cannot {} {}, will retry", doing, service_.id),
+                   error);
 }
 
 }  // namespace conclave::cli

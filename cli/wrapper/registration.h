@@ -5,7 +5,6 @@
 /// the loop runs, so the caller decides how long to wait. Loop thread only.
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,18 +14,17 @@
 #include "api/model/agent_service.h"
 #include "base/run/condition.h"
 #include "cli/commands/agent_tasks.h"
+#include "cli/commands/reporter.h"
 #include "cli/wrapper/ownership.h"
 
 namespace conclave::cli {
 
 class Registration {
  public:
-  using Say = std::function<void(std::string_view sentence)>;
-
   /// `service` comes from wrapped_service(). `changed` is notified when is_withdrawn() or
   /// is_removed() becomes true. The references must outlive this object.
   Registration(Loop& loop, const Terminal& terminal, const AgentClient& client,
-               api::ServiceDefinition service, Condition& changed, Say say);
+               api::ServiceDefinition service, Condition& changed, Reporter& reporter);
 
   /// Registers the instance and sends heartbeats. After a 404 it registers the instance again,
   /// unless another wrapper has the ID. It also does so when the token file changes, because an
@@ -36,6 +34,8 @@ class Registration {
   void set_health(agent::CheckResult health);
   /// Whether clients may ever have been sent to this process.
   bool was_offered() const { return was_offered_; }
+  /// Says why clients may not see the check's status, as a clause; "" if they do.
+  std::string caveat() const;
 
   /// Enables maintenance, and watches for it in the catalog. Nothing is registered afterwards.
   void withdraw();
@@ -67,6 +67,12 @@ class Registration {
     resending,    ///< Next: accepted, even after an error.
     replaced,     ///< Another wrapper has the ID. Next: resending.
   };
+  /// Whether the catalog has the instance. An agent accepts it even if it cannot reach a server.
+  enum class Listing : std::uint8_t {
+    outdated,  ///< The agent lacks the registration or a heartbeat. Next: expected.
+    expected,  ///< The agent has both, and the catalog is being read. Next: either other state.
+    listed,    ///< Next: outdated, or expected if the agent loses its servers.
+  };
 
   void enter(Phase next);
   void enter(Delivery next);
@@ -74,6 +80,9 @@ class Registration {
 
   Task<void> keep_renewing();
   Task<Result<void>> renew();
+  Task<void> review_listing();
+  Task<void> keep_confirming();
+  Task<Result<bool>> find_in_catalog();
   Task<Result<void>> send_heartbeat();
   Task<Result<void>> pass_on_token(std::string token);
   Task<Result<void>> take_over();
@@ -102,14 +111,18 @@ class Registration {
   const Nanos request_limit_;  ///< Short enough for another attempt within the TTL.
   Condition& changed_;
   Condition health_changed_{loop_};
-  const Say say_;
+  Condition listing_due_{loop_};
+  Reporter& reporter_;
   /// No output before the first result, because only a first output reaches the catalog at once.
   agent::CheckResult health_{agent::CheckStatus::critical, ""};
   Phase phase_ = Phase::serving;
   Delivery delivery_ = Delivery::unsent;
   /// The token file's content at the last registration; nullopt until take_over() has succeeded.
   std::optional<std::string> registered_token_;
-  std::optional<ErrorCode> failure_;  ///< Of the last error that was printed, until a success.
+  Listing listing_ = Listing::outdated;
+  std::string
+      announcement_;  ///< Printed when the catalog has the last registration; "" afterwards.
+  bool was_listed_ = false;
   bool was_offered_ = false;
 };
 

@@ -18,6 +18,7 @@
 #include "cli/commands/child_command.h"
 #include "cli/commands/child_process.h"
 #include "cli/commands/command.h"
+#include "cli/commands/reporter.h"
 #include "cli/wrapper/own_address.h"
 #include "cli/wrapper/registration.h"
 #include "cli/wrapper/wrapper_options.h"
@@ -43,12 +44,12 @@ constexpr std::size_t run_id_bytes = 3;
 class Wrapper {
  public:
   Wrapper(Terminal& terminal, const AgentClient& client, const WrapperOptions& options)
-      : terminal_(terminal),
+      : reporter_(terminal.err, "conclave run"),
         options_(options),
         registration_(loop_, terminal, client,
                       wrapped_service(options, name_of_run(system_clock().wall_now(),
                                                            random_bytes(run_id_bytes))),
-                      changed_, [this](std::string_view sentence) { say(sentence); }) {
+                      changed_, reporter_) {
     signals_.add(std::array{SIGINT, SIGTERM});
     signals_.add(forwarded_signals);
     // A terminal sends SIGWINCH whenever its size changes.
@@ -83,9 +84,15 @@ class Wrapper {
  private:
   static Nanos now() { return system_clock().boot_now(); }
 
-  void say(std::string_view sentence) {
-    // One write, so that the line is not mixed with the output of the process.
-    terminal_.err << fmt::format("conclave run: {}\n", printable(sentence)) << std::flush;
+  void warn(std::string_view sentence) { reporter_.say(LogLevel::warn, sentence); }
+
+  void report_check(const agent::CheckResult& result) {
+    const bool passes = result.status == agent::CheckStatus::passing;
+    std::string sentence = fmt::format("The check is {}", status_text(result.status));
+    if (const std::string caveat = registration_.caveat(); !caveat.empty())
+      sentence += (passes ? ", but " : ", and ") + caveat;
+    sentence += passes ? "." : ": " + result.output;
+    reporter_.say(passes && !reporter_.is_failing() ? LogLevel::info : LogLevel::warn, sentence);
   }
 
   /// Returns false if `timeout` passed first.
@@ -113,19 +120,20 @@ class Wrapper {
     const auto is_over = [&] { return is_cut_short() || registration_.is_withdrawn(); };
     if (!co_await wait_until(is_over, options_.catalog_timeout)) {
       deregistration_wait_ = deregistration_wait_in_outage;
-      say(fmt::format("The catalog did not show the maintenance within {}.",
-                      format_duration(options_.catalog_timeout)));
+      warn(fmt::format("The catalog did not show the maintenance within {}.",
+                       format_duration(options_.catalog_timeout)));
     }
     if (is_cut_short()) co_return;
-    say(fmt::format("Draining for {}. Another signal stops the process now.",
-                    format_duration(options_.drain)));
+    reporter_.say(LogLevel::info,
+                  fmt::format("Draining for {}. Another signal stops the process now.",
+                              format_duration(options_.drain)));
     co_await wait_until(is_cut_short, options_.drain);
   }
 
   Task<void> end_process() {
     is_ending_ = true;
     const int number = options_.stop_signal.value_or(first_signal_);
-    if (!co_await child_.end(options_.grace, number)) say("The process had to be killed.");
+    if (!co_await child_.end(options_.grace, number)) warn("The process had to be killed.");
   }
 
   Task<void> deregister() {
@@ -136,7 +144,7 @@ class Wrapper {
     };
     co_await wait_until(is_over, deregistration_wait_);
     if (!registration_.is_removed()) {
-      say(fmt::format("The deregistration of {} was not confirmed.", options_.service.id));
+      warn(fmt::format("The deregistration of {} was not confirmed.", options_.service.id));
     }
   }
 
@@ -174,12 +182,10 @@ class Wrapper {
       const bool is_starting = !known && result.status == agent::CheckStatus::critical;
       if (is_starting && now() >= explain_at) {
         explain_at = Nanos::max();
-        say("The check is not passing yet: " + result.output);
+        warn("The check is not passing yet: " + result.output);
       }
       if (!is_starting && std::exchange(known, result.status) != result.status) {
-        say(result.status == agent::CheckStatus::passing
-                ? "The check is passing."
-                : fmt::format("The check is {}: {}", status_text(result.status), result.output));
+        report_check(result);
       }
       registration_.set_health(std::move(result));
       co_await sleep_for(
@@ -198,7 +204,7 @@ class Wrapper {
   }
 
   Loop loop_{"run"};
-  Terminal& terminal_;
+  Reporter reporter_;
   const WrapperOptions& options_;
   Condition changed_{loop_};
   ChildCommand child_{loop_, changed_};
@@ -230,7 +236,7 @@ const DeclaredCommand wrapper_command({
     .synopsis = "-service NAME [flags] -- COMMAND...",
     .help = R"(
       $ conclave run -service web -port 8080 -check-http /health -- ./server
-      $ conclave run -service api -port grpc=9000 -port metrics=9100 -check-grpc -- ./api
+      $ conclave run -service web -port grpc=9000 -port metrics=9100 -check-grpc -- ./server
 
   Starts COMMAND, without a shell, and registers it. The instance gets traffic while its check
   passes. An outage of the cluster never stops or delays the process.

@@ -11,6 +11,8 @@
 #include "cli/commands/catalog/watch_types.h"
 #include "cli/commands/child_command.h"
 #include "cli/commands/command.h"
+#include "cli/commands/reporter.h"
+#include "cli/commands/wait_monitor.h"
 
 namespace conclave::cli {
 namespace {
@@ -25,6 +27,7 @@ class WatchRun {
            WatchQuery plan, std::vector<std::string> argv)
       : loop_(loop),
         terminal_(terminal),
+        client_(client),
         follower_({loop, terminal, client}, std::move(plan), wait_at_once),
         type_(std::move(type)),
         argv_(std::move(argv)),
@@ -43,15 +46,15 @@ class WatchRun {
  private:
   Task<int> follow() {
     for (;;) {
+      WaitMonitor monitor(loop_, terminal_, client_, reporter_);
       const auto news = co_await follower_.next();
+      monitor.stop();
       if (!news) {
-        const Nanos pause = follower_.retry_pause();
-        terminal_.err << fmt::format("Watch (type: {}) errored: {}, retry in {}", type_,
-                                     news.error().message, format_duration(pause))
-                      << std::endl;
-        co_await sleep_for(loop_, pause);
+        reporter_.failed(fmt::format("Watch (type: {}) errored", type_), news.error());
+        co_await sleep_for(loop_, follower_.retry_pause());
         continue;
       }
+      reporter_.succeeded();
       const std::optional<int> end = co_await handle(news->index, news->json);
       if (end) co_return *end;
     }
@@ -70,8 +73,7 @@ class WatchRun {
     process.capture_output = false;
     auto child = Process::start(loop_, std::move(process));
     if (!child) {
-      terminal_.err << "Error starting handler: " << child.error().message << std::endl;
-      co_return exit_failed;
+      co_return complain(terminal_, "Error starting handler: " + child.error().message);
     }
     child_ = &*child;
     const Result<ProcessResult> result = co_await child->wait();
@@ -80,8 +82,7 @@ class WatchRun {
     if (stopping_) co_return exit_ok;
     const std::string end = describe_end(result);
     if (end.empty()) co_return std::nullopt;
-    terminal_.err << "Error executing handler: " << end << std::endl;
-    co_return exit_failed;
+    co_return complain(terminal_, "Error executing handler: " + end);
   }
 
   Task<void> take_signals() {
@@ -101,6 +102,8 @@ class WatchRun {
 
   Loop& loop_;
   Terminal& terminal_;
+  const AgentClient& client_;
+  Reporter reporter_{terminal_.err};
   WatchFollower follower_;
   const std::string type_;
   const std::vector<std::string> argv_;  ///< Empty: print and end.
@@ -149,7 +152,7 @@ const DeclaredCommand watch_command({
       event      [-name]               user events; a command gets only the new ones
 
       $ conclave watch -type=service -service=web
-      $ conclave watch -type=key -key=app/config ./reload.sh)",
+      $ conclave watch -type=key -key=web/config ./reload.sh)",
     .flags = {{"type", false,
                "what to watch: key, keyprefix, services, nodes, service, checks or event",
                "Watch type must be specified\n\n{usage}"},

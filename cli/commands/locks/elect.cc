@@ -1,15 +1,16 @@
 #include <algorithm>
 #include <chrono>
-#include <thread>
 
 #include "api/model/lock.h"
 #include "api/query/blocking_query.h"
 #include "api/rest/names.h"
 #include "base/core/printable.h"
-#include "base/core/text.h"
+#include "base/run/sleep.h"
 #include "cli/commands/command.h"
 #include "cli/commands/locks/lock_run.h"
 #include "cli/commands/locks/wrapper_usage.h"
+#include "cli/commands/reporter.h"
+#include "cli/commands/wait_monitor.h"
 
 namespace conclave::cli {
 namespace {
@@ -20,24 +21,11 @@ constexpr api::QueryPolicy leader_policy{.retry = {std::chrono::seconds(1)}};
 struct LeaderSeen {
   std::uint64_t fence = 0;  ///< 0 if there is no leader.
   std::string value;
-  std::uint64_t index = 0;
 };
 
-/// Reads the current leader. A nonzero `index` makes this a blocking query.
-Result<LeaderSeen> read_leader(const AgentClient& client, const std::string& election,
-                               std::uint64_t index) {
-  std::vector<AgentClient::Query> query;
-  if (index != 0) {
-    query.push_back({"index", std::to_string(index)});
-    query.push_back({"wait", format_duration(leader_wait)});
-  }
-  const AgentClient patient = client.with_timeout(leader_wait + leader_wait / 16 + request_limit);
-  CONCLAVE_TRY_ASSIGN(
-      const auto response,
-      patient.call_ok("GET", "/v1/lock/" + escape_path(election), std::move(query)));
-  CONCLAVE_TRY_ASSIGN(const auto info, decode_answer<api::LockInfo>(response.body));
+Result<LeaderSeen> decode_leader(const std::string& body) {
+  CONCLAVE_TRY_ASSIGN(const auto info, decode_answer<api::LockInfo>(body));
   LeaderSeen seen;
-  seen.index = parse_u64(response.header("x-consul-index")).value_or(0);
   if (!info.holders.empty() && !info.holders.front().revoked) {
     seen.fence = info.holders.front().fence;
     seen.value = printable(info.holders.front().text);
@@ -46,21 +34,29 @@ Result<LeaderSeen> read_leader(const AgentClient& client, const std::string& ele
 }
 
 /// Prints a line whenever the leader or its value changes, until the process is stopped.
-int watch_leaders(Terminal& terminal, const AgentClient& client, const std::string& election) {
+Task<void> follow_leaders(Loop* loop, const Invocation* call, Reporter* reporter,
+                          std::string path) {
+  AgentTasks tasks(*loop, call->terminal, call->client());
   LeaderSeen last;
-  for (api::BlockingQuery query{leader_policy}; terminal.out;) {
-    const Result<LeaderSeen> seen = read_leader(client, election, query.index);
+  for (api::BlockingQuery query{leader_policy}; call->out;) {
+    WaitMonitor monitor(*loop, call->terminal, call->client(), *reporter);
+    const auto found = co_await tasks.get_newer(path, {}, query.index, leader_wait);
+    monitor.stop();
+    const auto seen =
+        found ? decode_leader(found->body) : Result<LeaderSeen>(std::unexpected(found.error()));
     if (seen) {
+      reporter->succeeded();
       const bool has_changed = seen->fence != last.fence || seen->value != last.value;
-      if (has_changed) terminal.out << seen->value << std::endl;
+      if (has_changed) call->out << seen->value << std::endl;
       last = *seen;
     } else {
-      terminal.err << seen.error().message << std::endl;
+      reporter->failed("Cannot read the leader, will retry", seen.error());
     }
-    std::this_thread::sleep_for(query.advance(seen ? api::QueryOutcome::result(seen->index)
-                                                   : api::QueryOutcome::failure()));
+    const Nanos pause = query.advance(seen ? api::QueryOutcome::result(found->index)
+                                           : api::QueryOutcome::failure());
+    co_await sleep_for(*loop, pause);
   }
-  return exit_ok;
+  loop->stop();
 }
 
 Result<LockOptions> read_candidacy(const ParsedFlags& flags, const Terminal& terminal) {
@@ -82,9 +78,17 @@ Result<int> run_elect(const Invocation& call) {
     CONCLAVE_TRY_ASSIGN(const auto options, read_candidacy(call.flags, call.terminal));
     return run_under_fair_lock(call.terminal, call.client(), options);
   }
-  const std::string election = api::clean_name(call.arguments.front());
-  if (call.flags.is_on("follow")) return watch_leaders(call.terminal, call.client(), election);
-  const auto seen = read_leader(call.client(), election, 0);
+  const std::string path = "/v1/lock/" + escape_path(api::clean_name(call.arguments.front()));
+  if (call.flags.is_on("follow")) {
+    Reporter reporter(call.err);
+    Loop loop("elect");
+    loop.spawn("follow", follow_leaders(&loop, &call, &reporter, path));
+    loop.run();
+    return exit_ok;
+  }
+  const auto body = call.client().expect_ok("GET", path);
+  if (!body) return complain(call.terminal, body.error().message);
+  const auto seen = decode_leader(*body);
   if (!seen) return complain(call.terminal, seen.error().message);
   if (seen->fence == 0) return exit_nothing_matched;
   call.out << seen->value << "\n";
@@ -96,9 +100,9 @@ const DeclaredCommand elect_command(named_wrapper({
     .summary = "Run a command on the elected leader, or show the leader",
     .synopsis = "[flags] ELECTION [-- COMMAND [ARGUMENT...]]",
     .help = R"(
-      $ conclave elect -value=10.0.0.7:8080 leaders/shop -- ./serve
-      $ conclave elect leaders/shop
-      $ conclave elect -follow leaders/shop | while read -r leader; do ./use "$leader"; done
+      $ conclave elect -value=10.0.0.7:8080 web/leader -- ./serve
+      $ conclave elect web/leader
+      $ conclave elect -follow web/leader | while read -r leader; do ./use "$leader"; done
 
   With COMMAND, joins the election and runs COMMAND while this host is the leader. There is only one
   leader at a time; when it fails, the longest-waiting candidate takes over. -value is published for

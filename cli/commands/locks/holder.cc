@@ -50,4 +50,17 @@ std::string describe_this_holder(const CommandLine& command) {
                      ::getpid(), holder_part(program_name(command)));
 }
 
+std::string holder_name(const api::LockParticipant& holder) {
+  return holder.label.empty() ? holder.owner : holder.label;
+}
+
+std::vector<std::string> holder_names(const api::LockInfo& lock) {
+  std::vector<std::string> names;
+  for (const api::LockParticipant& one : lock.holders) {
+    const std::string name = holder_name(one);
+    names.push_back(name.empty() ? fmt::format("fence {}", one.fence) : name);
+  }
+  return names;
+}
+
 }  // namespace conclave::cli

@@ -1,9 +1,11 @@
 #pragma once
 
-/// The name under which this process appears in lists of holders, waiters and workers.
+/// The names under which processes appear in lists of holders, waiters and workers.
 
 #include <string>
+#include <vector>
 
+#include "api/model/lock.h"
 #include "cli/commands/child_command.h"
 
 namespace conclave::cli {
@@ -14,5 +16,21 @@ std::string program_name(const CommandLine& command);
 
 /// Returns `alice@web-1 pid 4711 (backup.sh)`. The PID is that of this process.
 std::string describe_this_holder(const CommandLine& command);
+
+/// Returns the label of a fair lock's holder, or else its owner.
+std::string holder_name(const api::LockParticipant& holder);
+/// Names every holder. One without a name is represented by its fence.
+std::vector<std::string> holder_names(const api::LockInfo& lock);
+
+/// The holder of a session lock.
+struct NamedSession {
+  std::string id;
+  std::string name;
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(0, "ID", &NamedSession::id),
+                           api::field(0, "Name", &NamedSession::name)};
+  }
+};
 
 }  // namespace conclave::cli

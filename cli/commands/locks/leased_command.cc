@@ -43,6 +43,7 @@ LeasedCommand::LeasedCommand(Terminal& terminal, const AgentClient& client,
     : terminal_(terminal),
       options_(options),
       agent_(loop_, terminal, client),
+      client_(client),
       has_token_file_(!client.token_in_file().empty()) {
   agent_.keep_connection();
   signals_.add(std::array{SIGINT, SIGTERM, SIGHUP});
@@ -67,21 +68,25 @@ Task<void> LeasedCommand::stop_after(Task<int> work) {
 
 Task<Result<AcquireResponse>> LeasedCommand::request(AcquireRequest request) {
   const Nanos began = now();
-  bool is_first = true;
-  for (Nanos left = request.patience;; is_first = false) {
+  Nanos quiet_until = began + quiet_time;
+  for (Nanos left = request.patience;;) {
     const Nanos asked_at = now();
     const Nanos wait = request.waits ? std::clamp(left, Nanos{}, server_wait_max) : Nanos{};
     AgentTasks::Query query = request.query;
     if (wait > Nanos{}) query.push_back({"wait", wait_text(wait)});
     if (!request.optional_label.empty()) query.push_back({"label", request.optional_label});
     const Nanos limit = wait > Nanos{} ? wait + request.response_time : request_limit;
+    WaitMonitor monitor = monitor_wait(request.locks);
     auto response =
         co_await agent_.put(request.path, std::move(query), request.body, limit, request.id);
+    // A proxy may time out an ordinary wait. In an outage the next attempts fail too.
+    if (monitor.stop() && wait > Nanos{}) quiet_until = now() + quiet_time;
     const bool is_too_new = !response && response.error().reason == Reason::feature_level_too_low;
     if (is_too_new && !std::exchange(request.optional_label, {}).empty()) continue;
 
     left = request.patience - (now() - began) - lease_request_pause;
     if (response) {
+      reporter_.succeeded();
       // A server's wait is limited, and may end before our patience does.
       const bool goes_on = request.waits && response->status == 409 && left > Nanos{};
       if (!goes_on) co_return AcquireResponse{std::move(*response), asked_at};
@@ -91,10 +96,7 @@ Task<Result<AcquireResponse>> LeasedCommand::request(AcquireRequest request) {
                                 now() - began < lease_request_pause;
       if (!is_transient(response.error()) || is_too_new || has_no_agent || left <= Nanos{})
         co_return std::unexpected(response.error());
-      if (is_first && request.waits && response.error().reason == Reason::connection_refused)
-        print_error("Waiting for the agent: " + response.error().message);
-      if (is_first && response.error().reason == Reason::no_space)
-        print_error("Waiting for space: " + response.error().message);
+      if (now() >= quiet_until) report_wait(reporter_, response.error());
     }
     co_await sleep_for(loop_, lease_request_pause);
   }
@@ -161,7 +163,8 @@ bool LeasedCommand::warn_of_unused_input() {
   if (!options_.drops_input || pending_input() != PendingInput::present) return false;
   print_error(
       "Warning: the command does not get standard input. To pass it on, put -- before the command "
-      "or use -pass-stdin; otherwise add </dev/null.");
+      "or use -pass-stdin; otherwise add </dev/null.",
+      LogLevel::warn);
   return true;
 }
 
@@ -225,8 +228,11 @@ Task<void> LeasedCommand::renew(const Lease* lease, std::uint64_t run) {
   if (renewed) {
     note_granted(*lease, asked_at);
     renewal_error_.clear();
+    reporter_.succeeded();
   } else if (may_pass(renewed.error())) {
     renewal_error_ = renewed.error().message;
+    if (lost_because_.empty())
+      reporter_.failed("Cannot renew the lease, will retry", renewed.error());
   } else {
     lose(renewed.error().message);
   }
@@ -246,7 +252,7 @@ Task<Result<void>> LeasedCommand::finish(std::string method, std::string path,
     const Nanos limit = std::clamp(valid_until_ - now(), lease_request_timeout_min, request_limit);
     return agent_.change(method, path, query, {}, limit);
   };
-  const auto response = co_await persist(ask, valid_until_);
+  const auto response = co_await persist_release(ask, valid_until_);
   phase_ = Phase::without_lease;
   co_return response ? Result<void>() : std::unexpected(response.error());
 }
@@ -267,8 +273,8 @@ void LeasedCommand::print_step(std::string_view sentence) {
   if (options_.prints_steps) terminal_.out << sentence << std::endl;
 }
 
-void LeasedCommand::print_error(std::string_view sentence) {
-  terminal_.err << sentence << std::endl;
+void LeasedCommand::print_error(std::string_view sentence, LogLevel level) {
+  print_diagnostic(terminal_.err, level, sentence);
 }
 
 Task<void> LeasedCommand::take_signals() {

@@ -11,6 +11,8 @@
 #include <span>
 #include <string>
 #include <type_traits>
+#include <utility>
+#include <vector>
 
 #include "base/run/clock.h"
 #include "base/run/condition.h"
@@ -18,6 +20,8 @@
 #include "cli/commands/agent_tasks.h"
 #include "cli/commands/child_command.h"
 #include "cli/commands/child_process.h"
+#include "cli/commands/reporter.h"
+#include "cli/commands/wait_monitor.h"
 
 namespace conclave::cli {
 
@@ -61,6 +65,7 @@ struct AcquireRequest {
   /// An agent that cannot be reached in the first second is a final error: its address may be
   /// wrong.
   bool needs_agent_at_once = false;
+  std::vector<std::string> locks = {};  ///< A terminal is told who holds these fair locks.
 };
 
 struct AcquireResponse {
@@ -87,6 +92,10 @@ class LeasedCommand {
   int drive(Task<int> work, int interrupted = exit_not_run);
 
   Task<Result<AcquireResponse>> request(AcquireRequest request);
+  /// For a caller that waits for fair locks without request().
+  WaitMonitor monitor_wait(std::vector<std::string> locks) {
+    return {loop_, terminal_, client_, reporter_, std::move(locks)};
+  }
   /// From now on, the first signal does not end drive(), so that the caller can clean up what it
   /// is about to create.
   void expect_lease() { phase_ = Phase::holding; }
@@ -108,13 +117,21 @@ class LeasedCommand {
   /// Like is_transient(). While the lease lasts, a revoked token may also be replaced in its file.
   bool may_pass(const Error& error) const;
   /// Repeats `ask`, which returns a Task of a Result, after transient errors. The last attempt
-  /// begins at about `until` (Clock::boot_now()).
+  /// begins at about `until` (Clock::boot_now()). Errors are reported as `problem`, unless that is
+  /// "".
   template <class Ask>
-  std::invoke_result_t<Ask> persist(Ask ask, Nanos until) {
-    for (;; co_await sleep_for(loop_, retry_pause)) {
+  std::invoke_result_t<Ask> persist(Ask ask, Nanos until, std::string problem = "") {
+    for (const Nanos quiet_until = now() + quiet_time;; co_await sleep_for(loop_, retry_pause)) {
       auto result = co_await ask();
+      if (result && !problem.empty()) reporter_.succeeded();
       if (result || !may_pass(result.error()) || now() >= until) co_return result;
+      if (!problem.empty() && now() >= quiet_until) reporter_.failed(problem, result.error());
     }
+  }
+  /// Like persist(), for the time after run(), when no renewal reports an outage any more.
+  template <class Ask>
+  std::invoke_result_t<Ask> persist_release(Ask ask, Nanos until) {
+    return persist(ask, until, "Cannot release the lease, will retry");
   }
 
   /// Marks the lease as lost. For callers that detect the loss between renewals.
@@ -131,14 +148,17 @@ class LeasedCommand {
 
   Loop& loop() { return loop_; }
   AgentTasks& agent() { return agent_; }
+  Reporter& reporter() { return reporter_; }
   Nanos now() const { return system_clock().boot_now(); }
   /// Prints to standard output, with RunOptions::prints_steps.
   void print_step(std::string_view sentence);
-  void print_error(std::string_view sentence);
+  void print_error(std::string_view sentence, LogLevel level = LogLevel::error);
 
  private:
   enum class Phase : std::uint8_t { without_lease, running, holding };
   static constexpr Nanos retry_pause = std::chrono::milliseconds(250);
+  /// Retries of a request or release are not reported for this long: a rate limit is no outage.
+  static constexpr Nanos quiet_time = std::chrono::seconds(3);
 
   Task<void> stop_after(Task<int> work);
   Result<void> start(ProcessOptions process);
@@ -154,6 +174,8 @@ class LeasedCommand {
   Terminal& terminal_;
   const RunOptions& options_;
   AgentTasks agent_;
+  const AgentClient& client_;
+  Reporter reporter_{terminal_.err};
   const bool has_token_file_;
   Condition changed_{loop_};
   ChildCommand child_{loop_, changed_};

@@ -69,7 +69,8 @@ Result<int> run_limit(const Invocation& call) {
       .query = {{"limit", burst.value_or(count)}, {burst ? "refill" : "ttl", time}},
       .optional_label = describe_this_holder(options.command),
       .patience = wait,
-      .needs_agent_at_once = !flags.value("timeout")};
+      .needs_agent_at_once = !flags.value("timeout"),
+      .locks = {name}};
   LeasedCommand command(call.terminal, call.client(), options);
   return command.drive(run_when_admitted(&command, std::move(request), conflict_exit_code));
 }
@@ -79,9 +80,9 @@ const DeclaredCommand limit_command(named_wrapper({
     .summary = "Run a command under a cluster-wide rate limit",
     .synopsis = "[flags] NAME -- COMMAND [ARGUMENT...]",
     .help = R"(
-      $ conclave limit -n=5 mails -- ./send-mail ann@example.com
-      $ conclave limit -n=100 -per=1h -timeout=1m api/geocoder -- ./look-up Berlin
-      $ conclave limit -n=10 -burst=50 sms -- ./send-sms 555-0100
+      $ conclave limit -n=5 web/mails -- ./send-mail ann@example.com
+      $ conclave limit -n=100 -per=1h -timeout=1m web/geocoder -- ./look-up Berlin
+      $ conclave limit -n=10 -burst=50 web/sms -- ./send-sms 555-0100
 
   Rate-limits COMMAND across the cluster: it starts as soon as fewer than -n commands with this NAME
   have started within the last -per. Waiters are served in order. The exit code is that of the

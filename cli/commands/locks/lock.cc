@@ -77,8 +77,8 @@ const DeclaredCommand lock_command(named_wrapper({
     .summary = "Run a command while holding a lock",
     .synopsis = "-fair [flags] NAME -- COMMAND [ARGUMENT...]",
     .help = R"(
-      $ conclave lock -fair deploy/shop -- ./deploy.sh
-      $ conclave lock -fair -timeout=1m backup/shop -- pg_dump -f /backup/shop shop
+      $ conclave lock -fair web/deploy -- ./deploy.sh
+      $ conclave lock -fair -timeout=1m web/backup -- pg_dump -f web.sql web
 
   Like flock, for the whole cluster: waits for the lock NAME, and holds it until COMMAND and its
   background processes have ended. If the lock is lost, they are stopped. COMMAND gets CONCLAVE_LOCK

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "api/model/lock_keys.h"
 #include "cli/commands/agent_tasks.h"
@@ -27,6 +28,7 @@ struct Attempt {
   };
   Kind kind = Kind::taken;
   std::uint64_t index = 0;
+  std::vector<std::string> holders = {};  ///< The session IDs, if it is taken.
 };
 
 enum class CleanUp : std::uint8_t { done, in_use };

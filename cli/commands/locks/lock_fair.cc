@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <ostream>
 #include <utility>
 
 #include "api/model/lock.h"
@@ -12,6 +11,7 @@
 #include "base/core/text.h"
 #include "base/run/random.h"
 #include "base/run/sleep.h"
+#include "cli/commands/command.h"
 #include "cli/commands/locks/holder.h"
 #include "cli/commands/locks/leased_command.h"
 #include "cli/commands/locks/lock_kinds.h"
@@ -59,7 +59,8 @@ AcquireRequest fair_request(const LockOptions& options, const std::string& owner
   AcquireRequest request{.path = lock_path(options),
                          .query = {{"ttl", format_duration(options.ttl)}, {"owner", owner}},
                          .body = options.text,
-                         .response_time = final_response_time};
+                         .response_time = final_response_time,
+                         .locks = {options.prefix}};
   if (options.waits)
     request.patience = options.timeout > Nanos{} ? options.timeout : unlimited_time;
   if (options.is_shared) {
@@ -72,7 +73,10 @@ AcquireRequest fair_request(const LockOptions& options, const std::string& owner
   } else if (options.name.empty()) {
     request.optional_label = describe_this_holder(options.run.command);
   }
-  for (const std::string& other : options.with) request.query.push_back({"with", other});
+  for (const std::string& other : options.with) {
+    request.query.push_back({"with", other});
+    request.locks.push_back(other);
+  }
   return request;
 }
 
@@ -150,8 +154,7 @@ int run_under_fair_lock(Terminal& terminal, const AgentClient& client, const Loc
   // Without a timeout, a wrong address would make this wait for ever.
   if (!node && is_transient(node.error()) && options.timeout > Nanos{}) node = this_host_name();
   if (!node) {
-    terminal.err << "Error querying Consul agent: " << node.error().message << "\n";
-    return exit_not_run;
+    return complain(terminal, "Error querying Consul agent: " + node.error().message, exit_not_run);
   }
   const std::string owner = (options.name.empty() ? *node : options.name) + " " + random_uuid();
   LeasedCommand command(terminal, client, options.run);

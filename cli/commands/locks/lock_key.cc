@@ -41,7 +41,8 @@ class KeyClaim final : public Claim {
       fence_ = reading->fence;
       co_return Attempt{Attempt::Kind::held};
     }
-    if (is_held(*reading)) co_return Attempt{Attempt::Kind::taken, reading->index};
+    if (is_held(*reading))
+      co_return Attempt{Attempt::Kind::taken, reading->index, {reading->entry->session}};
     const auto acquired = co_await agent_.acquire(path_, with_session("acquire"));
     if (!acquired) co_return fail("failed to acquire lock", acquired.error());
     if (acquired->done) {
@@ -51,7 +52,8 @@ class KeyClaim final : public Claim {
     // It looked free: either somebody else was faster, or the last holder's lock-delay is in force.
     reading = co_await read({}, 0, wait);
     if (!reading) co_return fail("failed to read lock", reading.error());
-    if (is_held(*reading)) co_return Attempt{Attempt::Kind::taken, reading->index};
+    if (is_held(*reading))
+      co_return Attempt{Attempt::Kind::taken, reading->index, {reading->entry->session}};
     co_return Attempt{Attempt::Kind::delayed};
   }
 

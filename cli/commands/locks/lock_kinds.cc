@@ -39,7 +39,7 @@ Task<void> warn_of_session_lock(LeasedCommand* command, std::string name) {
   const auto keys = decode_answer<std::vector<KeyLockState>>(found ? found->body : "");
   const auto is_held = [&](const auto& one) { return one.key == key && !one.session.empty(); };
   if (keys && std::ranges::any_of(*keys, is_held)) {
-    command->print_error(other_kind_warning(name, "without"));
+    command->print_error(other_kind_warning(name, "without"), LogLevel::warn);
   }
 }
 
@@ -49,7 +49,7 @@ Task<void> warn_of_fair_lock(LeasedCommand* command, std::string name) {
   const auto locks = decode_answer<std::vector<api::LockSummary>>(found ? found->body : "");
   const auto is_held = [&](const auto& one) { return one.lock == name && one.holding > 0; };
   if (locks && std::ranges::any_of(*locks, is_held)) {
-    command->print_error(other_kind_warning(name, "with"));
+    command->print_error(other_kind_warning(name, "with"), LogLevel::warn);
   }
 }
 

@@ -156,10 +156,26 @@ class PlainRun {
       if (!attempt) co_return note_attempt(Acquisition::failed, attempt.error().message);
       if (attempt->kind == Attempt::Kind::held) co_return note_attempt(Acquisition::held);
       note_attempt(Acquisition::under_way);
+      if (command_.reporter().wants_holders()) co_await name_holders(*attempt);
       index = attempt->kind == Attempt::Kind::taken ? attempt->index : 0;
       if (attempt->kind == Attempt::Kind::delayed)
         co_await sleep_for(loop(), delayed_retry_interval);
     }
+  }
+
+  /// A token that may not read the holder's session still sees its ID in the key.
+  Task<void> name_holders(Attempt attempt) {
+    if (attempt.kind == Attempt::Kind::delayed) {
+      attempt.holders = {"the lock-delay of its last holder"};
+    } else if (!attempt.holders.empty()) {
+      std::string& first = attempt.holders.front();
+      const auto found =
+          co_await command_.agent().get("/v1/session/info/" + escape_path(first), {});
+      const auto sessions = decode_answer<std::vector<NamedSession>>(found ? found->body : "");
+      const bool has_name = sessions && !sessions->empty() && !sessions->front().name.empty();
+      first = has_name ? sessions->front().name : "session " + first;
+    }
+    command_.reporter().waits_for(options_.prefix, attempt.holders);
   }
 
   void note_attempt(Acquisition state, std::string failure = {}) {
@@ -187,14 +203,17 @@ class PlainRun {
 
   /// Retries each step until `until`. Prints an error and returns false if one fails.
   Task<bool> release(Nanos until) {
-    const auto released = co_await command_.persist([this] { return claim_->release(); }, until);
-    const auto destroyed = co_await command_.persist([this] { return destroy_session(); }, until);
+    const auto released =
+        co_await command_.persist_release([this] { return claim_->release(); }, until);
+    const auto destroyed =
+        co_await command_.persist_release([this] { return destroy_session(); }, until);
     if (!released || !destroyed) {
       const Error& error = released ? destroyed.error() : released.error();
       command_.print_error("Lock release failed: " + error.message);
       co_return false;
     }
-    const auto cleaned = co_await command_.persist([this] { return claim_->clean_up(); }, until);
+    const auto cleaned =
+        co_await command_.persist_release([this] { return claim_->clean_up(); }, until);
     if (!cleaned) {
       command_.print_error("Lock cleanup failed: " + cleaned.error().message);
       co_return false;

@@ -35,7 +35,11 @@ class SemaphoreClaim final : public Claim {
     CONCLAVE_CO_TRY_ASSIGN(auto seen, co_await list({}, &index, wait));
     auto& holders = seen.record.holders;
     if (holders.contains(session_)) co_return Attempt{Attempt::Kind::held};
-    if (holders.size() >= limit_) co_return Attempt{Attempt::Kind::taken, index};
+    if (holders.size() >= limit_) {
+      Attempt taken{Attempt::Kind::taken, index};
+      for (const auto& holder : holders) taken.holders.push_back(holder.first);
+      co_return taken;
+    }
     holders[session_] = true;
     const auto written = co_await write(seen.record, seen.modify_index);
     if (!written) co_return fail("failed to update lock", written.error());

@@ -17,6 +17,7 @@
 #include "base/core/text.h"
 #include "cli/commands/columns.h"
 #include "cli/commands/command.h"
+#include "cli/commands/locks/holder.h"
 #include "cli/commands/locks/lock_kinds.h"
 #include "cli/commands/locks/lock_semaphore.h"
 
@@ -44,21 +45,11 @@ struct HeldLock {
 };
 using HeldLocks = std::vector<HeldLock>;
 
-struct NamedSession {
-  std::string id;
-  std::string name;
-
-  static constexpr auto fields() {
-    return api::FieldTable{api::field(0, "ID", &NamedSession::id),
-                           api::field(0, "Name", &NamedSession::name)};
-  }
-};
-
 /// `lock` is an api::LockInfo or an api::LockSummary.
 void add_fair_holders(const auto& lock, HeldLocks& held) {
   for (const api::LockParticipant& one : lock.holders) {
     held.push_back({.lock = lock.lock,
-                    .holder = one.label.empty() ? one.owner : one.label,
+                    .holder = holder_name(one),
                     .fence = one.fence,
                     .since = one.since,
                     .waiting = lock.waiting});
@@ -144,7 +135,7 @@ const DeclaredCommand locks_list_command({
     .synopsis = "[flags] [PREFIX]",
     .help = R"(
       $ conclave locks list
-      $ conclave locks list deploy/
+      $ conclave locks list web/
 
   Prints a line for each holder of a lock that was taken with or without -fair. Elections, running
   jobs and the slots of rate limits are fair locks too.)",
@@ -160,7 +151,12 @@ Result<HeldLocks> selected_holders(const Invocation& call, const std::string& na
   if (fence && session) return refuse("-fence and -session are mutually exclusive");
   if (fence && !parse_u64(*fence)) return refuse("-fence takes a number");
   HeldLocks held;
-  if (!session) {
+  if (session) {
+    // A library may lock any key, so the name can also be the key itself.
+    const auto sessions = sessions_holding(call.client(), name);
+    if (sessions && std::ranges::count(*sessions, *session) > 0)
+      return HeldLocks{{.lock = name, .session = *session}};
+  } else {
     CONCLAVE_TRY_ASSIGN(const auto lock,
                         call.client().get<api::LockInfo>("/v1/lock/" + escape_path(name)));
     add_fair_holders(lock, held);
@@ -218,7 +214,7 @@ const DeclaredCommand locks_release_command({
     .summary = "Release a lock whose holder is stuck",
     .synopsis = "[flags] NAME",
     .help = R"(
-      $ conclave locks release deploy/shop
+      $ conclave locks release web/deploy
 
   Takes the lock from its holder. The next waiter may start before the holder notices, so stop the
   holder first if you can. For a lock without -fair, this destroys the holder's session, and the

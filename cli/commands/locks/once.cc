@@ -52,7 +52,8 @@ class OnceRun {
     auto lease = co_await acquire_run();
     if (lease) co_return co_await hold(std::move(*lease));
     const bool has_other_run = lease.error().code == ErrorCode::exists;
-    if (!has_other_run || options_.verbose) command_.print_error(lease.error().message);
+    if (!has_other_run || options_.verbose)
+      command_.print_error(lease.error().message, has_other_run ? LogLevel::info : LogLevel::error);
     const bool has_answer = has_other_run || lease.error().code == ErrorCode::conflict;
     co_return has_answer ? options_.lock.conflict_exit_code : exit_not_run;
   }
@@ -106,6 +107,7 @@ class OnceRun {
 
   /// Waits until the lock is free or time runs out. Also returns if the query fails.
   Task<void> await_free_lock() {
+    const WaitMonitor monitor = command_.monitor_wait({options_.lock.prefix});
     for (std::uint64_t index = 0; time_left() > Nanos{};) {
       const auto found = co_await command_.agent().get_newer(
           "/v1/lock/" + name_, {}, index, std::min<Nanos>(time_left(), outage_max));
@@ -256,10 +258,10 @@ const DeclaredCommand once_command(named_wrapper({
                 "       conclave once -list [NAME]\n"
                 "       conclave once -forget NAME",
     .help = R"(
-      $ conclave once -per 24h backup/shop -- ./backup.sh
-      $ conclave once -per 1h -retry reports -- ./report.sh --hourly
-      $ conclave once -per month -zone Europe/Berlin invoices -- ./send-invoices
-      $ conclave once -list backup/shop
+      $ conclave once -per 24h web/backup -- ./backup.sh
+      $ conclave once -per 1h -retry web/reports -- ./report.sh --hourly
+      $ conclave once -per month -zone Europe/Berlin web/invoices -- ./send-invoices
+      $ conclave once -list web/backup
 
   Put the same line into the crontab or timer of every host. The first host in each period runs
   COMMAND, and the others exit with 124. A period is a calendar day, week, month, quarter or year in

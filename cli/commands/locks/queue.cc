@@ -99,8 +99,8 @@ const DeclaredCommand queue_put_command({
   Adds a task to a queue and prints its number. The task is redelivered to workers until one of them
   completes it.
 
-      $ conclave queue put mails 'Hello Ann'
-      $ conclave queue put -delay=1h -order=customer-7 orders @order.json)",
+      $ conclave queue put web/mails 'Hello Ann'
+      $ conclave queue put -delay=1h -order=customer-7 web/orders @order.json)",
     .flags = queue_put_flags,
     .arguments = queue_and_task,
     .run = run_queue_put,
@@ -121,7 +121,7 @@ const DeclaredCommand queue_list_command({
   failed too often: "queue retry" tries them again, "queue delete" removes them.
 
       $ conclave queue list
-      $ conclave queue list -state=dead mails)",
+      $ conclave queue list -state=dead web/mails)",
     .flags = {{"state", false, "only tasks in this state: ready, taken, delayed, behind or dead"}},
     .arguments = between(0, 1, "Too many arguments"),
     .run = run_queue_list,
@@ -143,7 +143,7 @@ const DeclaredCommand queue_retry_command({
     .help = R"(
   Retries one dead letter, or all dead letters of the queue.
 
-      $ conclave queue retry mails)",
+      $ conclave queue retry web/mails)",
     .arguments = queue_and_task,
     .run = run_queue_retry,
 });
@@ -178,8 +178,8 @@ const DeclaredCommand queue_delete_command({
   Removes a task by its number, even if a worker holds it. -dead removes all dead letters, and -all
   removes all tasks.
 
-      $ conclave queue delete mails 17
-      $ conclave queue delete -dead mails)",
+      $ conclave queue delete web/mails 17
+      $ conclave queue delete -dead web/mails)",
     .flags = {{"all", true, "remove all tasks"}, {"dead", true, "remove all dead letters"}},
     .arguments = queue_and_task,
     .run = run_queue_delete,

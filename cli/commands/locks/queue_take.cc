@@ -65,9 +65,10 @@ class TakeRun {
     failing_since_ = failing_since_.value_or(began);
     const Nanos outage = command_.now() - *failing_since_;
     is_refused_ = !is_transient(error) || outage > std::max(options_.wait, take_outage_min);
-    const int code = not_run(error.message);
-    if (options_.all && !is_refused_) co_await sleep_for(command_.loop(), take_again_after);
-    co_return code;
+    if (!options_.all || is_refused_) co_return not_run(error.message);
+    report_wait(command_.reporter(), error);
+    co_await sleep_for(command_.loop(), take_again_after);
+    co_return exit_not_run;
   }
 
   Task<int> work_on(AcquireResponse task) {
@@ -139,8 +140,8 @@ const DeclaredCommand queue_take_command(named_wrapper({
     .summary = "Take a task and run a command for it",
     .synopsis = "[flags] QUEUE -- COMMAND [ARGUMENT...]",
     .help = R"(
-      $ conclave queue take -wait=1h mails -- sendmail ann@example.com
-      $ conclave queue take -all -wait=24h films -- sh -c './convert > film-$CONCLAVE_TASK.mp4'
+      $ conclave queue take -wait=1h web/mails -- sendmail ann@example.com
+      $ conclave queue take -all -wait=24h web/films -- sh -c './convert > $CONCLAVE_TASK.mp4'
 
   Takes a task and runs COMMAND with the task on standard input. If the command succeeds, the task
   is done; if it fails, the task is redelivered after a backoff. The lease is renewed while the

@@ -12,6 +12,7 @@
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "cli/commands/child_command.h"
+#include "cli/commands/reporter.h"
 
 namespace conclave::cli {
 namespace {
@@ -45,7 +46,10 @@ Result<void> check_name_is_given(const Invocation& call) {
   if (names_a_program(words.front(), call.terminal)) {
     return refuse(fmt::format("Missing name before --. If {} is the name, put it first.", first));
   }
-  if (words.size() > 1) call.err << "Warning: no name before --, so " << first << " is the name.\n";
+  if (words.size() > 1) {
+    print_diagnostic(call.err, LogLevel::warn,
+                     "Warning: no name before --, so " + first + " is the name.");
+  }
   return {};
 }
 

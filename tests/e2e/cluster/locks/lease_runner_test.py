@@ -20,6 +20,8 @@ RUNNERS = ("lock", "lock -n=2", "lock -fair", "elect", "once -per=366d", "limit 
            "queue take")
 # Longer than the 20 s after which every lease of these commands ends without a renewal.
 LEASE_OVER_S = 21
+PASSED_OUTAGE = re.compile(r"\n?conclave: Cannot (renew|release) the lease, will retry: .*"
+                           r"(\nfinished)?\nconclave: The cluster accepts requests again\.")
 # The command reports its start, and succeeds when the file `finish` exists.
 WORK = "echo $$ > $0; until [ -e finish ]; do sleep 0.5; done; echo finished"
 
@@ -71,7 +73,9 @@ class JobTest(unittest.TestCase):
 
     def assert_all_finish(self, jobs):
         (self.folder / "finish").touch()
-        self.assertEqual({job.runner: job.end() for job in jobs},
+        ends = {job.runner: job.end() for job in jobs}
+        self.assertEqual({runner: (code, PASSED_OUTAGE.sub(r"\2", text).strip())
+                          for runner, (code, text) in ends.items()},
                          dict.fromkeys(RUNNERS, (0, "finished")))
 
 

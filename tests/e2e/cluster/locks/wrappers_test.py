@@ -278,7 +278,8 @@ class InScripts(WrapperTest):
                 self.assertIn("Waiting for the agent", job.stdout.readline())
         finally:
             self.server.start()
-        self.assertEqual([self.end(job) for job in jobs], [(0, "ran")] * 4)
+        self.assertEqual([self.end(job) for job in jobs],
+                         [(0, "conclave: The cluster accepts requests again.\nran")] * 4)
 
 
 class WithATokenFile(WrapperTest):

@@ -1,0 +1,53 @@
+#pragma once
+
+/// Tells the user of a wrapper or a watch why it makes no progress, on standard error. Cron mails
+/// all output, so nothing is repeated, and only a terminal is told of ordinary contention. Use it
+/// on one thread.
+
+#include <iosfwd>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "base/core/result.h"
+#include "base/run/log.h"
+
+namespace conclave::cli {
+
+/// Prints `text` and a line end in one write, so that a child's output cannot split them. In the
+/// journal, each line gets the priority of `level`.
+void print_diagnostic(std::ostream& err, LogLevel level, std::string_view text);
+
+class Reporter {
+ public:
+  /// `program` begins each line. Both arguments must outlive this object.
+  explicit Reporter(std::ostream& err, std::string_view program = "conclave")
+      : err_(err), program_(program) {}
+
+  /// Prints one line, with control characters escaped.
+  void say(LogLevel level, std::string_view sentence);
+
+  /// Notes an error after which the caller retries, and prints `problem: message`. Until
+  /// succeeded() is called, only the first outage and the first refusal are printed. If standard
+  /// error is full, both functions leave their line to a later call, so that renewals go on.
+  void failed(std::string_view problem, const Error& error);
+  /// Prints `sentence` if a failure was printed.
+  void succeeded(std::string_view sentence = "The cluster accepts requests again.");
+  bool is_failing() const { return has_told_outage_ || has_told_refusal_; }
+
+  /// True on a terminal, until waits_for() has printed its line.
+  bool wants_holders() const;
+  /// Names the first holder and counts the others. Prints nothing if there is none.
+  void waits_for(std::string_view lock, std::span<const std::string> holders);
+
+ private:
+  bool would_block() const;
+
+  std::ostream& err_;
+  const std::string_view program_;
+  bool has_told_outage_ = false;
+  bool has_told_refusal_ = false;
+  bool has_told_holders_ = false;
+};
+
+}  // namespace conclave::cli
