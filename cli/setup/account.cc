@@ -1,8 +1,6 @@
 #include "cli/setup/account.h"
 
-#include <fmt/format.h>
 #include <pwd.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -35,24 +33,6 @@ Result<Account> service_account() {
   const passwd* entry = ::getpwnam("conclave");
   if (entry == nullptr) return refuse("there is no user conclave: run `systemd-sysusers`");
   return Account{entry->pw_uid, entry->pw_gid};
-}
-
-Result<void> check_directory(const std::string& path, Account account) {
-  struct stat status{};
-  std::filesystem::path nearest = path;
-  while (::stat(nearest.c_str(), &status) != 0) {
-    if (errno != ENOENT || !nearest.has_parent_path()) return fail_errno("use", path, errno);
-    nearest = nearest.parent_path();
-  }
-  if (!S_ISDIR(status.st_mode)) return refuse(nearest.string() + " is not a directory");
-  if (nearest != path || account.user == ::geteuid()) {
-    if (::access(nearest.c_str(), W_OK) != 0)
-      return fail_errno("write to", nearest.string(), errno);
-    return {};
-  }
-  // The unit may give the service further groups.
-  if (status.st_uid == account.user || (status.st_mode & S_IWGRP) != 0) return {};
-  return refuse(fmt::format("the service cannot write to {0}: run `chown conclave: {0}`", path));
 }
 
 Result<void> provide_directory(const std::string& path, Account account) {

@@ -20,8 +20,6 @@ Account own_account();
 /// The user `conclave`.
 Result<Account> service_account();
 
-/// Fails unless `path` is a directory that the account may write to, or one that can be created.
-Result<void> check_directory(const std::string& path, Account account);
 /// Creates a private directory, atomically with its owner. An existing one stays as it is.
 Result<void> provide_directory(const std::string& path, Account account);
 /// Atomically replaces a file with one that the account's group may read.

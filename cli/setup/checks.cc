@@ -4,25 +4,11 @@
 
 #include <utility>
 
+#include "api/acl/rule_name.h"
+#include "base/core/printable.h"
 #include "base/core/text.h"
-#include "base/net/listen.h"
-#include "base/run/file.h"
 
 namespace conclave::cli::setup {
-namespace {
-
-Result<void> check_port(const std::string& name, std::int64_t port, const TextList& addresses,
-                        std::string_view address_setting = "client_addr") {
-  for (const std::string& address : addresses) {
-    if (port <= 0 || address.starts_with("unix://")) continue;
-    CONCLAVE_TRY_ASSIGN(const int socket, listen_on(address, static_cast<std::uint16_t>(port),
-                                                    "ports." + name, address_setting));
-    Descriptor(socket).close();
-  }
-  return {};
-}
-
-}  // namespace
 
 Result<void> check_settings(const AgentConfig& config, const ParsedFlags& flags, bool is_server) {
   if (config.server != is_server) {
@@ -37,6 +23,12 @@ Result<void> check_settings(const AgentConfig& config, const ParsedFlags& flags,
         "a second, open cluster: remove the setting");
   }
   if (!config.against_cluster.empty()) return refuse(config.against_cluster.front());
+  if (!api::fits_into_rule(config.node_name)) {
+    return refuse(fmt::format(
+        "the node name {} has a quote, a backslash or a dollar sign, which its ACL token cannot "
+        "have: choose another with -node",
+        printable(config.node_name)));
+  }
   if (!config.data_dir.starts_with('/')) return refuse("data_dir must be an absolute path");
   for (const auto& [flag, value] :
        {std::pair{"node", config.node_name}, std::pair{"datacenter", config.datacenter},
@@ -51,23 +43,13 @@ Result<void> check_settings(const AgentConfig& config, const ParsedFlags& flags,
   return {};
 }
 
-Result<void> check_ports(const AgentConfig& config) {
-  const Ports& ports = config.ports;
-  if (config.server) {
-    CONCLAVE_TRY(check_port("server", ports.server, {config.bind_addr}, "bind_addr"));
-    CONCLAVE_TRY(check_port("etcd", ports.etcd, config.etcd_addresses));
-    CONCLAVE_TRY(check_port("zookeeper", ports.zookeeper, config.zookeeper_addresses));
+Result<void> check_lasting(const std::string& directory) {
+  for (const std::string_view place : {"/tmp/", "/var/tmp/", "/run/", "/dev/"}) {
+    if ((directory + "/").starts_with(place))
+      return refuse(
+          fmt::format("the system deletes the files in {}: choose another directory", place));
   }
-  const std::string& lan = config.serf_lan_addr.empty() ? config.bind_addr : config.serf_lan_addr;
-  CONCLAVE_TRY(check_port("serf_lan", ports.serf_lan, {lan}, "bind_addr"));
-  CONCLAVE_TRY(check_port("http", ports.http, config.http_addresses));
-  CONCLAVE_TRY(check_port("https", ports.https, config.https_addresses));
-  CONCLAVE_TRY(check_port("dns", ports.dns, config.dns_addresses));
-  return check_metrics_port(config);
-}
-
-Result<void> check_metrics_port(const AgentConfig& config) {
-  return check_port("metrics", config.ports.metrics, config.metrics_addresses, "addresses.metrics");
+  return {};
 }
 
 }  // namespace conclave::cli::setup

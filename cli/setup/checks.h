@@ -11,8 +11,7 @@ namespace conclave::cli::setup {
 /// Fails if the configuration contradicts the command's flags, or a secured cluster. Pure.
 Result<void> check_settings(const AgentConfig& config, const ParsedFlags& flags, bool is_server);
 
-/// Fails if the node could not listen on one of its TCP ports.
-Result<void> check_ports(const AgentConfig& config);
-Result<void> check_metrics_port(const AgentConfig& config);
+/// Fails for a directory that a restart or a reboot empties, which no trial can show. Pure.
+Result<void> check_lasting(const std::string& directory);
 
 }  // namespace conclave::cli::setup

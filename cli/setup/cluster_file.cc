@@ -2,15 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <set>
-#include <vector>
-
 #include "base/run/file.h"
 #include "cli/agent/config/load_config.h"
 #include "cli/agent/process/host_interfaces.h"
 #include "cli/agent/process/setup_guard.h"
 #include "cli/commands/client_flags.h"
-#include "cli/offline/node_security.h"
 
 namespace conclave::cli::setup {
 
@@ -41,29 +37,11 @@ void ClusterFile::add_line(std::string_view line) {
   text_ += fmt::format("{}{}\n", text_.ends_with('\n') ? "" : "\n", line);
 }
 
+TrialPlan ClusterFile::plan() const { return {directory_, is_modified() ? text_ : ""}; }
+
 Result<AgentConfig> ClusterFile::preview() const {
-  std::set<std::string> names = {cluster_file_name};
-  if (path_exists(directory_)) {
-    CONCLAVE_TRY_ASSIGN(const auto found, list_directory(directory_));
-    names.insert(found.begin(), found.end());
-  }
-  std::vector<GivenFlag> flags;
-  for (const std::string& name : names) {
-    if (name == cluster_file_name && is_modified()) {
-      flags.push_back({"hcl", text_});
-    } else if (name.ends_with(".hcl") || name.ends_with(".json")) {
-      flags.push_back({"config-file", directory_ + "/" + name});
-    }
-  }
-  const auto secured = [](const std::string& data_dir) -> Result<ClusterPart> {
-    const SecurityFiles files(data_dir);
-    return ClusterPart{.step = api::SecurityStep::closed,
-                       .ca_file = files.ca_bundle,
-                       .cert_file = files.certificate,
-                       .key_file = files.key,
-                       .token = {}};
-  };
-  return load_agent_config(flags, {this_host_name(), host_interfaces()}, secured);
+  const GivenFlag flags[] = {{"config-dir", directory_}};
+  return load_planned_config(plan(), flags, {this_host_name(), host_interfaces()});
 }
 
 Result<void> ClusterFile::write(Account reader) {

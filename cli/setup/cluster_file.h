@@ -7,6 +7,7 @@
 
 #include "base/core/result.h"
 #include "cli/agent/config/agent_config.h"
+#include "cli/agent/process/validate/setup_trial.h"
 #include "cli/setup/account.h"
 
 namespace conclave::cli::setup {
@@ -24,6 +25,7 @@ class ClusterFile {
   void set(std::string_view key, std::string_view value);
   void add_line(std::string_view line);
 
+  TrialPlan plan() const;
   /// The whole directory's configuration, once this file is written and the node is secured.
   Result<AgentConfig> preview() const;
   Result<void> write(Account reader);

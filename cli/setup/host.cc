@@ -13,6 +13,9 @@
 #include "base/core/host_port.h"
 #include "base/core/printable.h"
 #include "base/net/wildcard.h"
+#include "cli/agent/process/blank_node.h"
+#include "cli/agent/process/validate/obstacles.h"
+#include "cli/commands/backup/backup_client.h"
 #include "cli/commands/polling.h"
 #include "cli/offline/first_credentials.h"
 #include "cli/offline/node_security.h"
@@ -70,7 +73,7 @@ Result<void> Host::inspect() {
   // The service must be able to read what root writes.
   ::umask(022);
   CONCLAVE_TRY(locate());
-  CONCLAVE_TRY(check_directory(config_directory_, own_account()));
+  CONCLAVE_TRY(try_writing_in(config_directory_));
   if (path_exists(config_directory_)) CONCLAVE_TRY(lock());
   CONCLAVE_TRY_ASSIGN(file_, ClusterFile::read(config_directory_));
   if (!file_.exists()) {
@@ -81,6 +84,7 @@ Result<void> Host::inspect() {
   }
   CONCLAVE_TRY(preview());
   has_changed_ = is_unfinished();
+  takes_over_ = !file_.exists() && !has_data();
   give_files_to_owner_of(config_.data_dir);
   return apply_flags();
 }
@@ -132,8 +136,7 @@ Result<void> Host::apply_flags() {
   if (!flags.is_on("metrics") || config_.ports.metrics > 0) return {};
   file_.add_line("ports { metrics = 9107 }");
   file_.add_line(fmt::format("addresses {{ metrics = {} }}", in_quotes(config_.bind_addr)));
-  CONCLAVE_TRY(preview());
-  return check_metrics_port(config_);
+  return preview();
 }
 
 Result<void> Host::set(std::string_view key, const std::string& value) {
@@ -153,35 +156,42 @@ void Host::use_detected_address(const std::string& address) {
 
 Result<void> Host::check() const {
   CONCLAVE_TRY(check_settings(config_, call_.flags, is_server_));
-  CONCLAVE_TRY(check_directory(config_.data_dir, account_));
-  if (!is_running()) {
-    const auto free = check_ports(config_);
-    // A unit that was starting may have taken its ports meanwhile.
-    if (!is_running()) {
-      if (free) return {};
-      return refuse(fmt::format("{}. Settings go into a file such as {}/ports.hcl",
-                                free.error().message, config_directory_));
+  if (is_running() && file_.exists() && !file_.is_modified()) return {};
+  if (is_running() && !file_.exists() && !is_rebuilt()) {
+    const std::string name = unit_ ? unit_->running_name() : "";
+    if (name.empty() || has_data()) {
+      return refuse(fmt::format("{} is running on {}. Stop it, and run this command again",
+                                name.empty() ? "a node" : name, config_.data_dir));
     }
   }
-  if (file_.exists() || is_rebuilt()) return {};
-  return refuse("a node that was set up by hand is running on " + config_.data_dir);
+  // The sandbox hides whether a port in use is the running node's own, so the caller tries first.
+  Result<void> free = try_ports(config_);
+  // A unit that was starting may have taken its ports meanwhile.
+  if (!free && is_running()) free = try_ports(config_);
+  if (free) return service().try_node();
+  return refuse(fmt::format("{}. Settings go into a file such as {}/ports.hcl",
+                            free.error().message, config_directory_));
 }
 
 Result<void> Host::check_backup_destination(const std::string& destination) const {
   CONCLAVE_TRY(api::check_destination(destination));
-  if (!destination.starts_with('/')) return {};
-  if (unit_) CONCLAVE_TRY(check_reachable_from_unit(normal_path(destination)));
-  return check_directory(normal_path(destination), account_);
+  if (destination.starts_with("s3://") && has_data() && config_.backup.destination.empty()) {
+    // The keys of a schedule are sealed, and a node that the user has started has its own
+    // environment. Only the server can try those.
+    const auto report = call_backups(admin_client(), "GET");
+    if (!unit_ || !report || (report->schedule && !report->schedule->access_key_id.empty()))
+      return {};
+  }
+  return service().try_backups(destination);
 }
+
+Service Host::service() const { return {unit_, file_, config_, account_, timeout_, call_.err}; }
 
 std::string Host::in_data(std::string_view name) const {
   return fmt::format("{}/{}", config_.data_dir, name);
 }
 
-bool Host::has_data() const {
-  return path_exists(in_data("raft")) || path_exists(in_data("state")) ||
-         path_exists(in_data("agent/servers")) || path_exists(in_data("serf"));
-}
+bool Host::has_data() const { return has_cluster_data(config_.data_dir); }
 
 bool Host::is_certified() const {
   const auto security = load_node_security(config_.data_dir);
@@ -210,6 +220,7 @@ Result<void> Host::begin() {
   }
   CONCLAVE_TRY(provide_directory(normal_path(config_.data_dir), account_));
   give_files_to_owner_of(config_.data_dir);
+  if (!has_data()) CONCLAVE_TRY(discard_blank_state(config_.data_dir));
   has_changed_ = true;
   CONCLAVE_TRY(open_file(in_data(unfinished_name), O_WRONLY | O_CREAT | O_NOFOLLOW));
   return sync_directory(config_.data_dir);
@@ -223,19 +234,26 @@ Result<void> Host::write_configuration() {
 }
 
 Result<void> Host::allow_backups(const std::string& destination) {
-  if (!destination.starts_with('/')) return {};
-  const std::string path = normal_path(destination);
-  if (path_exists(path) && (!unit_ || unit_->may_write_to(path))) return {};
-  CONCLAVE_TRY(in_context("backups", check_backup_destination(path)));
-  announce("Preparing " + path);
-  if (unit_) CONCLAVE_TRY(unit_->stop());
-  CONCLAVE_TRY(provide_directory(path, account_));
-  return unit_ && !unit_->may_write_to(path) ? unit_->allow_writing_to(path) : Result<void>();
+  if (destination.empty()) return {};
+  CONCLAVE_TRY_ASSIGN(const WritableDirectory directory, service().backup_directory(destination));
+  return prepare(directory);
+}
+
+Result<void> Host::prepare(const WritableDirectory& directory) {
+  if (directory.path.empty() || (directory.exists && !directory.drop_in)) return {};
+  announce("Preparing " + directory.path);
+  // The drop-in comes first, so that the server can use a broken mount once that is repaired.
+  if (directory.drop_in) {
+    CONCLAVE_TRY(unit_->stop());
+    CONCLAVE_TRY(unit_->add(*directory.drop_in));
+  }
+  return service().provide(directory.path);
 }
 
 Result<void> Host::start(std::vector<std::string> temporary_flags) {
   if (unit_) {
     if (unit_->is_enabled_and_active()) return {};
+    if (!is_running()) CONCLAVE_TRY(prepare(service().data_directory()));
     announce(is_server_ ? "Starting conclave-server" : "Starting conclave-agent");
     return unit_->enable_and_start();
   }
@@ -258,6 +276,10 @@ Result<void> Host::start_founding_server(const std::string& directory,
 
 Result<void> Host::stop() {
   if (unit_) CONCLAVE_TRY(unit_->stop());
+  if (unit_ && std::exchange(takes_over_, false)) {
+    CONCLAVE_TRY(unit_->stop_other());
+    if (has_data()) return refuse("the node has just joined a cluster: start its unit again");
+  }
   if (!is_running()) return {};
   return refuse("this change needs a restart: stop the node, and run this command again");
 }

@@ -3,8 +3,8 @@
 /// The host that `cluster init` or `cluster join` sets up: its files, and its node, which is a
 /// systemd unit or, with -dir, a temporary process.
 ///
-/// A command first plans, which writes nothing, and then acts. Each action looks at the host and
-/// does only what is missing, so a command can be repeated after an interruption at any point.
+/// A command first plans, which leaves nothing behind, and then acts. Each action looks at the host
+/// and does only what is missing, so a command can be repeated after an interruption at any point.
 
 #include <functional>
 #include <optional>
@@ -14,6 +14,7 @@
 #include "base/run/file.h"
 #include "cli/commands/command.h"
 #include "cli/setup/cluster_file.h"
+#include "cli/setup/service.h"
 #include "cli/setup/temporary_agent.h"
 #include "cli/setup/unit.h"
 
@@ -34,7 +35,7 @@ class Host {
   Result<void> set(std::string_view key, const std::string& value);
   /// Sets advertise_addr for this run only. The node detects its address again at every start.
   void use_detected_address(const std::string& address);
-  /// Checks the planned settings, the directories and the ports.
+  /// Checks the planned settings, and tries the paths and the ports as the service.
   Result<void> check() const;
   Result<void> check_backup_destination(const std::string& destination) const;
 
@@ -47,7 +48,7 @@ class Host {
   Account account() const { return account_; }
   Nanos timeout() const { return timeout_; }
 
-  /// Whether the data directory has the state of a server or an agent.
+  /// Whether the data directory has the state of a server or an agent that has had a cluster.
   bool has_data() const;
   bool is_certified() const;
   /// Whether `operator rebuild` has made the data directory from a backup.
@@ -61,7 +62,7 @@ class Host {
 
   /// Reports a step that changes something.
   void announce(std::string_view step);
-  /// Creates the directories.
+  /// Creates the directories, and discards the state of a stopped node that never had a cluster.
   Result<void> begin();
   /// These two stop the node if they change something. An interruption thus never leaves a node
   /// running with outdated settings.
@@ -86,6 +87,8 @@ class Host {
   Result<void> lock();
   Result<void> apply_flags();
   Result<void> preview();
+  Service service() const;
+  Result<void> prepare(const WritableDirectory& directory);
 
   const Invocation& call_;
   const bool is_server_;
@@ -100,6 +103,7 @@ class Host {
   std::string detected_address_;
   TemporaryAgent temporary_;
   bool has_changed_ = false;
+  bool takes_over_ = false;  ///< Until stop(), a node without a cluster may run in either unit.
 };
 
 /// Succeeds if the client's node serves requests and has a leader.

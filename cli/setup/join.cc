@@ -14,6 +14,7 @@
 #include "base/core/text.h"
 #include "base/net/tls/certificates.h"
 #include "base/net/wildcard.h"
+#include "cli/agent/process/host_interfaces.h"
 #include "cli/agent/process/security/enrol.h"
 #include "cli/commands/backup/backup_client.h"
 #include "cli/commands/polling.h"
@@ -73,6 +74,9 @@ Result<void> check_same_cluster(const Host& host, const daemon::JoinToken& token
 
 Result<std::string> address_toward(const Host& host, const daemon::JoinToken& token) {
   if (!is_wildcard(host.config().bind_addr)) return host.config().bind_addr;
+  if (host.file().exists() && host.has_data()) {
+    if (auto address = advertised_address(host.config())) return address;
+  }
   for (const std::string& server : token.servers) {
     const auto parts = split_host_port(server);
     if (!parts) continue;
@@ -141,8 +145,14 @@ Result<std::string> adopt_backups(Host& host) {
     destination = report.schedule.value_or(api::BackupSchedule{}).destination;
     return {};
   }));
-  CONCLAVE_TRY(host.allow_backups(destination));
+  // The server is a member by now, and broken storage must not keep it from running.
+  Result<void> usable = host.allow_backups(destination);
   CONCLAVE_TRY(host.start());
+  if (usable && !destination.empty()) usable = host.check_backup_destination(destination);
+  if (!usable) {
+    host.call().err << "Warning: this server cannot make backups: "
+                    << printable(usable.error().message) << "\n";
+  }
   return destination;
 }
 
@@ -174,6 +184,8 @@ Result<int> run_cluster_join(const Invocation& call) {
     host.use_detected_address(address);
   }
   CONCLAVE_TRY(host.check());
+  if (const std::string& own = host.config().backup.destination; !own.empty() && !host.has_data())
+    CONCLAVE_TRY(in_context("backup.destination", host.check_backup_destination(own)));
 
   // A working member needs no token. Any other may have had its certificate revoked.
   const bool adopts = host.is_rebuilt() && !host.file().exists();

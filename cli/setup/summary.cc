@@ -9,6 +9,7 @@
 #include "base/core/host_port.h"
 #include "base/core/humanize.h"
 #include "base/core/printable.h"
+#include "cli/commands/acl/admin_access.h"
 #include "cli/offline/node_security.h"
 
 namespace conclave::cli::setup {
@@ -33,10 +34,15 @@ std::string join_command(const Host& host, const std::string& token) {
   return command;
 }
 
-std::string describe_voters(std::size_t count) {
-  if (count == 1) return "1 server.";
-  if (count == 2) return "2 servers. If either stops, the cluster stops: add a third.";
-  return fmt::format("{} servers. The cluster survives the loss of {}.", count, (count - 1) / 2);
+/// Runs `doctor` for this node, whatever address and token the caller's environment names.
+void print_verdict(const Host& host) {
+  Terminal terminal = host.call().terminal;
+  terminal.environment = [&](std::string_view name) -> std::optional<std::string> {
+    if (name == "CONCLAVE_DATA_DIR") return host.config().data_dir;
+    return std::nullopt;
+  };
+  dispatch(declared_commands(), "conclave", terminal,
+           {"doctor", "-config=" + host.config_directory()});
 }
 
 void print_json(const Host& host, const Summary& summary) {
@@ -64,9 +70,9 @@ void print_features(const Host& host, const Summary& summary) {
     const bool is_local = summary.backups == packaged_backup_directory ||
                           summary.backups == host.directory() + "/backups";
     out << "Backups: " << printable(summary.backups)
-        << (is_local ? ", on one server's disk only.\n" : "\n");
+        << (is_local ? ", on this server's disk.\n" : "\n");
     if (is_local && !summary.join_token.empty())
-      out << "Copy them and " << host.in_data("seal.key") << " to a safe place.\n";
+      out << "Copy that directory and " << host.in_data("seal.key") << " to a safe place.\n";
   }
   if (config.ui && !summary.join_token.empty()) {
     out << fmt::format("Web interface: {}{} (log in with the token in {})\n",
@@ -92,15 +98,13 @@ void print_text(const Host& host, const Summary& summary) {
                      config.datacenter, config.advertise_addr);
   if (config.advertise_addr == "127.0.0.1" || config.advertise_addr == "::1")
     out << "Other hosts cannot reach that address. To change it, run this again with -advertise.\n";
-  if (start.empty() && !summary.voters.empty())
-    out << describe_voters(summary.voters.size()) << "\n";
+  if (start.empty()) print_verdict(host);
   if (host.has_changed()) print_features(host, summary);
-  if (!start.empty()) {
-    out << "The node is not running. Start it with:\n  " << start << "\n";
-    if (config.server) {
-      out << "Commands need no token after:\n  export CONCLAVE_DATA_DIR="
-          << shell_word(config.data_dir) << "\n";
-    }
+  if (!start.empty()) out << "The node is not running. Start it with:\n  " << start << "\n";
+  const bool is_found = own_data_dir(host.call().terminal) == config.data_dir;
+  if (config.server && (!start.empty() || !is_found)) {
+    out << "Commands need no token after:\n  export CONCLAVE_DATA_DIR="
+        << shell_word(config.data_dir) << "\n";
   }
   if (!summary.join_token.empty()) {
     out << "Within an hour, run this on two more hosts, and without -server on all others:\n  "

@@ -5,9 +5,11 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <sstream>
+#include <tuple>
 #include <vector>
 
-#include "base/core/printable.h"
+#include "api/model/record.h"
 #include "base/core/text.h"
 #include "base/run/file.h"
 #include "base/run/process.h"
@@ -15,6 +17,10 @@
 
 namespace conclave::cli::setup {
 namespace {
+
+constexpr const char* trial_unit = "conclave-trial.service";
+constexpr const char* trial_file = "/run/systemd/system/conclave-trial.service";
+constexpr const char* trial_folder = "/run/systemd/system/conclave-trial.service.d";
 
 Result<std::string> output_of(const std::vector<std::string>& command) {
   ProcessOptions options;
@@ -29,6 +35,38 @@ Result<std::string> output_of(const std::vector<std::string>& command) {
 
 Result<std::string> property_of(const std::string& unit, const std::string& name) {
   return output_of({"systemctl", "show", "--value", "--property", name, unit});
+}
+
+Result<void> append_to(const std::filesystem::path& path, const std::string& lines) {
+  std::error_code error;
+  std::filesystem::create_directories(path.parent_path(), error);
+  if (error) return fail_errno("create directory", path.parent_path().native(), error.value());
+  const std::string before = read_file(path).value_or("");
+  return write_file_atomically(path, before.empty() ? lines : before + "\n" + lines, 0644);
+}
+
+std::string in_trial(std::string_view name) { return fmt::format("{}/{}", trial_folder, name); }
+
+void remove_trial() {
+  std::error_code ignored;
+  std::filesystem::remove(trial_file, ignored);
+  std::filesystem::remove_all(trial_folder, ignored);
+}
+
+Result<TrialReport> start_trial(const TrialPlan& plan, Nanos timeout) {
+  const std::string input = in_trial("plan");
+  const std::string output = in_trial("report");
+  CONCLAVE_TRY(write_file_atomically(input, api::encode_record(plan)));
+  // The tilde sorts after the names of all other drop-ins.
+  CONCLAVE_TRY(append_to(in_trial("~trial.conf"), trial_settings(input, output, timeout)));
+  CONCLAVE_TRY(output_of({"systemctl", "daemon-reload"}));
+  const auto started = output_of({"systemctl", "start", trial_unit});
+  const std::string report = read_file(output).value_or("");
+  if (started && !report.empty()) return api::decode_record<TrialReport>(report);
+  return refuse(
+      fmt::format("a trial with the unit's settings did not start, or did not end within {}: see "
+                  "`journalctl -u {}`",
+                  format_duration(timeout), trial_unit));
 }
 
 }  // namespace
@@ -69,32 +107,69 @@ Result<void> Unit::stop() const {
   return {};
 }
 
-bool Unit::may_write_to(const std::string& directory) const {
-  const std::string paths = " " + property_of(name_, "ReadWritePaths").value_or("") + " ";
-  return paths.contains(" " + directory + " ") || paths.contains(" -" + directory + " ");
+Result<void> Unit::stop_other() const {
+  if (running_name() == other_) CONCLAVE_TRY(output_of({"systemctl", "stop", other_}));
+  return {};
 }
 
-Result<void> Unit::allow_writing_to(const std::string& directory) const {
-  const std::string folder = "/etc/systemd/system/" + name_ + ".d";
-  std::error_code error;
-  std::filesystem::create_directories(folder, error);
-  if (error) return fail_errno("create directory", folder, error.value());
-  // An earlier destination stays writable, because the cluster may reject the new one.
-  const std::string path = folder + "/cluster-backups.conf";
-  std::string text = read_file(path).value_or("");
-  text += fmt::format("[Unit]\nRequiresMountsFor={0}\n[Service]\nReadWritePaths=-{0}\n", directory);
-  return write_file_atomically(path, text, 0644);
-}
-
-Result<void> check_reachable_from_unit(const std::string& directory) {
-  for (const std::string_view hidden : {"/tmp/", "/var/tmp/", "/run/", "/home/", "/root/"}) {
-    if ((directory + "/").starts_with(hidden)) {
-      return refuse(fmt::format("the service cannot keep files in {}", hidden));
-    }
+std::string Unit::running_name() const {
+  for (const std::string& name : {name_, other_}) {
+    if (property_of(name, "ActiveState").value_or("").starts_with("activ")) return name;
   }
-  if (directory.find_first_of(" %\"'\\:") == std::string::npos && printable(directory) == directory)
-    return {};
-  return refuse(in_quotes(directory) + " has characters that are special in a systemd unit");
+  return "";
+}
+
+bool Unit::lists(const std::string& directory) const {
+  std::istringstream paths("/var/lib/conclave " +
+                           property_of(name_, "ReadWritePaths").value_or(""));
+  for (std::string path; paths >> path;) {
+    if ((directory + "/").starts_with(path.substr(path.starts_with('-') ? 1 : 0) + "/"))
+      return true;
+  }
+  return false;
+}
+
+std::string Unit::path_of(const DropIn& drop_in) const {
+  return fmt::format("/etc/systemd/system/{}.d/{}", name_, drop_in.name);
+}
+
+bool Unit::has(const DropIn& drop_in) const {
+  return read_file(path_of(drop_in)).value_or("").contains(drop_in.text);
+}
+
+Result<void> Unit::add(const DropIn& drop_in) const {
+  // An earlier destination stays writable, because the cluster may reject the new one.
+  return append_to(path_of(drop_in), drop_in.text);
+}
+
+Result<void> Unit::copy_for_trial(const std::optional<DropIn>& planned) const {
+  const auto copy = [&](const std::string& from, const std::string& to) -> Result<void> {
+    CONCLAVE_TRY_ASSIGN(const std::string text, read_file(from));
+    return append_to(to, service_sections(text, name_));
+  };
+  CONCLAVE_TRY(output_of({"systemctl", "daemon-reload"}));
+  // Only root may enter it, since the plan and the drop-ins may contain secrets.
+  CONCLAVE_TRY(make_directories(trial_folder));
+  CONCLAVE_TRY_ASSIGN(const std::string fragment, property_of(name_, "FragmentPath"));
+  CONCLAVE_TRY(copy(fragment, trial_file));
+  CONCLAVE_TRY_ASSIGN(const std::string drop_ins, property_of(name_, "DropInPaths"));
+  std::istringstream paths(drop_ins);
+  for (std::filesystem::path path; paths >> path;)
+    CONCLAVE_TRY(copy(path, trial_folder / path.filename()));
+  if (!planned) return {};
+  return append_to(in_trial(planned->name), service_sections(planned->text, name_));
+}
+
+Result<TrialReport> Unit::try_out(const TrialPlan& plan, const std::optional<DropIn>& planned,
+                                  Nanos timeout) const {
+  // A killed command may have left its trial running.
+  if (path_exists(trial_file)) std::ignore = output_of({"systemctl", "stop", trial_unit});
+  remove_trial();
+  const Result<void> copied = copy_for_trial(planned);
+  auto report = copied ? start_trial(plan, timeout) : std::unexpected(copied.error());
+  remove_trial();
+  CONCLAVE_TRY(output_of({"systemctl", "daemon-reload"}));
+  return report;
 }
 
 }  // namespace conclave::cli::setup

@@ -2,9 +2,12 @@
 
 /// One of the packaged systemd units. Every call blocks until `systemctl` has finished.
 
+#include <optional>
 #include <string>
 
 #include "base/core/result.h"
+#include "cli/agent/process/validate/setup_trial.h"
+#include "cli/setup/unit_text.h"
 
 namespace conclave::cli::setup {
 
@@ -15,23 +18,34 @@ class Unit {
  public:
   explicit Unit(bool is_server);
 
+  const std::string& name() const { return name_; }
   /// The unit's -config-dir, which depends on the prefix of the installation.
   Result<std::string> config_directory() const;
   bool is_enabled_and_active() const;
   /// Also disables the unit of the other role, which would conflict with this one at boot.
   Result<void> enable_and_start() const;
   Result<void> stop() const;
+  Result<void> stop_other() const;
+  /// The name of this unit or of the other role's, if it has a process; or "".
+  std::string running_name() const;
 
-  bool may_write_to(const std::string& directory) const;
-  /// Writes a drop-in, which applies from the next start.
-  Result<void> allow_writing_to(const std::string& directory) const;
+  /// Whether the unit's settings already name `directory` or one of its parents as writable.
+  bool lists(const std::string& directory) const;
+  bool has(const DropIn& drop_in) const;
+  /// The drop-in applies from the next start.
+  Result<void> add(const DropIn& drop_in) const;
+
+  /// Runs the trial in a temporary copy of this unit and its drop-ins, with `planned` added. Unlike
+  /// systemd-run, that needs no D-Bus. The unit itself is not disturbed.
+  Result<TrialReport> try_out(const TrialPlan& plan, const std::optional<DropIn>& planned,
+                              Nanos timeout) const;
 
  private:
+  std::string path_of(const DropIn& drop_in) const;
+  Result<void> copy_for_trial(const std::optional<DropIn>& planned) const;
+
   std::string name_;
   std::string other_;
 };
-
-/// Fails if no drop-in can make `directory` a lasting, writable place for a unit. Pure.
-Result<void> check_reachable_from_unit(const std::string& directory);
 
 }  // namespace conclave::cli::setup

@@ -20,6 +20,7 @@
 #include "cli/agent/process/setup_guard.h"
 #include "cli/agent/process/surroundings.h"
 #include "cli/agent/process/validate/obstacles.h"
+#include "cli/agent/process/validate/setup_trial.h"
 #include "cli/commands/flags.h"
 #include "cli/commands/reload_report.h"
 #include "cli/convert/etcd/sources.h"
@@ -44,25 +45,23 @@ HostFacts host_facts() {
           variable("CONSUL_BIND_INTERFACE"), variable("CONSUL_CLIENT_INTERFACE")};
 }
 
-void say(Terminal& terminal, const std::string& sentence, bool json) {
-  if (json) {
-    terminal.err << format_log_line(system_clock().wall_now(), LogLevel::error, "agent", sentence,
-                                    true)
-                 << std::flush;
-  } else {
-    terminal.err << "==> " << sentence << std::endl;
-  }
+/// Returns a line for standard error, without its line end.
+std::string startup_line(const std::string& sentence, bool json) {
+  if (!json) return "==> " + sentence;
+  std::string line =
+      format_log_line(system_clock().wall_now(), LogLevel::error, "agent", sentence, true);
+  line.pop_back();
+  return line;
 }
 
 int refuse_to_start(Terminal& terminal, const std::string& sentence, bool json) {
-  say(terminal, sentence, json);
-  return exit_failed;
+  return complain(terminal, startup_line(sentence, json));
 }
 
 /// Exits with 1, as Consul does. The packaged units set CONCLAVE_UNIT and get an exit code that
 /// stops their restarts, unless the error can end by itself, as a missing address does at boot.
 int refuse_configuration(Terminal& terminal, const Error& error, bool json) {
-  say(terminal, error.message, json);
+  complain(terminal, startup_line(error.message, json));
   if (!terminal.environment("CONCLAVE_UNIT") || error.code == ErrorCode::unavailable) {
     return exit_failed;
   }
@@ -125,6 +124,7 @@ int run_agent(const Invocation& call) {
   Terminal& terminal = call.terminal;
   std::vector<GivenFlag> given;
   for (const FlagValue& value : call.flags.values()) given.push_back({value.name, value.value});
+  if (terminal.environment(trial_variable)) return serve_trial(terminal, given, host_facts());
   const auto load = [given](const std::string& data_dir,
                             NameSource source = NameSource::certificate) {
     return load_for_start(given, data_dir, source);
@@ -138,7 +138,9 @@ int run_agent(const Invocation& call) {
   if (auto complete = check_setup_is_complete(*config); !complete) {
     return refuse_configuration(terminal, complete.error(), json);
   }
-  const auto tell = [&](const std::string& sentence) { say(terminal, sentence, json); };
+  const auto tell = [&](const std::string& sentence) {
+    terminal.err << startup_line(sentence, json) << std::endl;
+  };
   const auto enrollee = config->join_token.empty() ? config : load("", NameSource::configuration);
   if (!enrollee) return refuse_configuration(terminal, enrollee.error(), json);
   const auto servers = join_by_token(*enrollee, tell);
@@ -207,7 +209,11 @@ int run_validate(const Invocation& call) {
   if (!is_quiet) {
     for (const std::string& warning : config->warnings) call.err << warning << "\n";
     for (const std::string& warning : found.warnings) call.err << warning << "\n";
-    if (!fails) call.out << "Configuration is valid!" << std::endl;
+    // Scripts look for Consul's sentence, also when they check the files of another host.
+    const bool qualifies = call.terminal.is_screen && !found.obstacles.empty();
+    if (!fails)
+      call.out << (qualifies ? "The syntax is valid, but:" : "Configuration is valid!")
+               << std::endl;
   }
   for (const std::string& obstacle : found.obstacles)
     call.err << "It would not start on this host: " << printable(obstacle) << "\n";

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "api/acl/built_in.h"
+#include "api/acl/rule_name.h"
 #include "base/core/hash.h"
 #include "base/core/text.h"
 #include "base/core/uuid.h"
@@ -34,20 +35,14 @@ bool all_servers_end_tokens(const ReadRows& rows) {
   return read_meta(rows).feature_level >= ending_tokens_level;
 }
 
-/// Whether the name can safely be placed between quotes in an ACL rule.
-bool fits_into_rule(std::string_view name) {
-  return !name.empty() && std::ranges::all_of(name, [](char c) {
-    return static_cast<unsigned char>(c) >= ' ' && c != '"' && c != '\\' && c != '$' && c != '\x7f';
-  });
-}
-
 void add_services(const ReadRows& rows, std::string_view node, api::AclToken& token) {
   std::vector<api::AclServiceIdentity>& known = token.service_identities;
   visit_node_services(rows, node, [&](const api::NodeService& service) {
     const std::string& name = service.service;
     const bool is_new =
         std::ranges::find(known, name, &api::AclServiceIdentity::service_name) == known.end();
-    if (is_new && fits_into_rule(name)) known.push_back({.service_name = name, .datacenters = {}});
+    if (is_new && api::fits_into_rule(name))
+      known.push_back({.service_name = name, .datacenters = {}});
     return true;
   });
 }
@@ -99,7 +94,7 @@ std::unexpected<Error> too_busy() {
 }  // namespace
 
 Task<Result<std::string>> NodeTokens::secret_of(std::string node) {
-  if (!fits_into_rule(node)) {
+  if (!api::fits_into_rule(node)) {
     co_return fail(ErrorCode::failed,
                    "the name of node " + node + " cannot be used in an ACL rule");
   }
@@ -236,7 +231,7 @@ Task<Result<void>> NodeTokens::complete() {
     visit_members(snapshot.rows(), [&](const api::Member& member) {
       const bool has_failed =
           static_cast<api::MemberStatus>(member.status) == api::MemberStatus::failed;
-      if (has_failed && fits_into_rule(member.name)) absent.push_back(member.name);
+      if (has_failed && api::fits_into_rule(member.name)) absent.push_back(member.name);
       return true;
     });
   }

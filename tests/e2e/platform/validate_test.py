@@ -123,6 +123,15 @@ class Validate(PlatformTest):
         self.assertEqual(self.validate(host, "-quiet"), (0, ""))
         self.assertNotIn("this host", self.validate(host, "-host=false")[1])
 
+    def test_a_terminal_is_not_told_that_all_is_well_before_an_obstacle(self) -> None:
+        host = self.host("screen", {"bind_addr": ELSEWHERE})
+        screen, output = os.openpty()
+        self.addCleanup(os.close, screen)
+        self.addCleanup(os.close, output)
+        subprocess.run([self.program, "validate", "conf"], cwd=host, stdout=output,
+                       stderr=subprocess.DEVNULL, check=True)
+        self.assertIn(b"The syntax is valid, but", os.read(screen, 1000))
+
 
 if __name__ == "__main__":
     unittest.main()

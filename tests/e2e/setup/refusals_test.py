@@ -1,6 +1,7 @@
 """`cluster init` and `cluster join` name the cause of a failure, and check before they write."""
 
 import base64
+import os
 import socket
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -8,6 +9,8 @@ from pathlib import Path
 
 from bare_host import QUICK_VOTES, BareHost
 from hosts import enter_own_network, ip
+
+CLOSED_BUCKET = "s3://bucket?endpoint=http://127.0.0.1:9&region=us-east-1"
 
 
 def files_of(host: BareHost) -> dict[Path, bytes]:
@@ -31,6 +34,10 @@ class Refusals(unittest.TestCase):
                               ("-timeout must", "init", "-timeout=soon"),
                               ("-backup", "init", "-backup=relative"),
                               ("-backup", "init", "-backup=/dev/null/below"),
+                              ("-backup", "init", "-backup=file:///proc/below"),
+                              ("-backup.*127.0.0.1:9", "init", f"-backup={CLOSED_BUCKET}"),
+                              *(("choose another with -node", "init", f"-node=a{special}b")
+                                for special in '"\\$'),
                               ("datacenter", "init", "-datacenter=a b"),
                               ("no join token", "join"),
                               ("standard input", "join", "TOKEN")]:
@@ -41,6 +48,9 @@ class Refusals(unittest.TestCase):
                             ("requires deny", 'acl { default_policy = "allow" }'),
                             ("needs HTTPS", "ports { https = -1 }"),
                             ("configured with other", 'node_name = "other"'),
+                            ("data_dir: write to", 'data_dir = "/proc/data"'),
+                            ("pid_file: write to", 'pid_file = "/proc/pid"'),
+                            ("two listeners", "ports { etcd = 8300 }"),
                             ("own.hcl", "ports {")]:
             host.configure(text)
             self.refuses(host, cause, "init")
@@ -94,7 +104,7 @@ class Refusals(unittest.TestCase):
         self.refuses(host, "add -server", "join", token=once)
         host.start(joined)
         self.assertRegex(host.cli(*host.words("join", "-server"), token=once),
-                         "unchanged.*\n2 servers. If either stops")
+                         "(?s)unchanged.*Two servers are no safer than one")
         self.fails(host, "stop the node", "join", "-server", "-metrics", token=once)
 
         agent = BareHost(self)
@@ -114,4 +124,6 @@ class Refusals(unittest.TestCase):
 
 if __name__ == "__main__":
     enter_own_network()
+    os.environ.update(AWS_ACCESS_KEY_ID="test", AWS_SECRET_ACCESS_KEY="test",
+                      AWS_EC2_METADATA_DISABLED="true")
     unittest.main()

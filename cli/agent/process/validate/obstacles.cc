@@ -191,6 +191,12 @@ class StartTrial {
     return std::move(found_);
   }
 
+  Result<void> run_sockets(bool of_files) && {
+    try_sockets(of_files);
+    if (found_.obstacles.empty()) return {};
+    return refuse(found_.obstacles.front());
+  }
+
  private:
   template <class T>
   bool note(const Result<T>& step) {
@@ -281,6 +287,7 @@ class StartTrial {
     note(api::ClusterKeyring::open("", keyring_path(config_)));
     if (!config_.server) {
       note(agent::ServerList(known_servers_path(path)).load());
+      if (const auto why = read_file(path + "/agent/copy")) found_.obstacles.push_back(*why);
       return;
     }
     note(check_no_consul_state(path));
@@ -301,6 +308,14 @@ StartFindings find_start_obstacles(const std::function<Result<AgentConfig>()>& l
   const Result<AgentConfig> config = load();
   if (!config) return {{config.error().message}, {}};
   return StartTrial(*config).run(load);
+}
+
+Result<void> try_ports(const AgentConfig& config) { return StartTrial(config).run_sockets(false); }
+
+Result<void> try_unix_sockets(const AgentConfig& config) {
+  // With -dir, a socket may be in a data directory that has yet to be created.
+  if (!path_exists(config.data_dir)) return {};
+  return StartTrial(config).run_sockets(true);
 }
 
 }  // namespace conclave::cli

@@ -20,4 +20,8 @@ struct StartFindings {
 /// `load` reads the configuration as a start does. Its data_dir is "" if the files name none.
 StartFindings find_start_obstacles(const std::function<Result<AgentConfig>()>& load);
 
+/// These two open the node's sockets for a moment, as the caller. The node may be running.
+Result<void> try_ports(const AgentConfig& config);
+Result<void> try_unix_sockets(const AgentConfig& config);
+
 }  // namespace conclave::cli

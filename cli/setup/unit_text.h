@@ -1,0 +1,34 @@
+#pragma once
+
+/// The text of the drop-ins that setup writes, and of the unit in which it runs a trial. Pure.
+
+#include <string>
+#include <string_view>
+
+#include "base/core/duration.h"
+
+namespace conclave::cli::setup {
+
+/// Lines to append to a drop-in file.
+struct DropIn {
+  std::string name;
+  std::string text;
+};
+
+/// The node depends on the mount of its data.
+DropIn data_drop_in(const std::string& directory);
+
+/// A server must not depend on the mount of its backups, so this does not name the directory. With
+/// ReadWritePaths=, systemd would fail or hang at the start while the mount does, and its bind
+/// mount would keep a dead file system in use after the host has mounted a new one. The package's
+/// postinst applies the same rule to the drop-ins of release 0.5.0.
+DropIn backup_drop_in(const std::string& directory);
+
+/// Returns the [Service] sections of a file of `unit`, for a copy under another name. The other
+/// sections would make that copy start or stop other units.
+std::string service_sections(const std::string& text, const std::string& unit);
+
+/// The last drop-in of that copy. It runs ExecStart= once, as a trial, between the two files.
+std::string trial_settings(std::string_view input, std::string_view output, Nanos timeout);
+
+}  // namespace conclave::cli::setup
