@@ -2,6 +2,7 @@
 page has every command and flag, the maintainer scripts are shell, and the program says which
 version it is but not where it was built."""
 
+import hashlib
 import json
 import os
 import pathlib
@@ -142,11 +143,13 @@ class Configuration(unittest.TestCase):
         self.assertFalse(data.exists())
 
     def test_what_is_commented_out_is_valid_too(self):
-        key = run(BINARY, "keygen").stdout.strip()
         text = re.sub(r"^# (\w+ = .*)$", r"\1", self.text, flags=re.MULTILINE)
-        self.assertIn("\nretry_join = [", text)
-        text = text.replace('"{{ GetPrivateIP }}"', '"10.0.0.1"')
-        self.validate(text.replace('encrypt = ""', f'encrypt = "{key}"'))
+        self.assertIn("\nclient_addr = ", text)
+        self.validate(text)
+
+    def test_it_teaches_no_setup_by_hand(self):
+        self.assertIn("conclave cluster init", self.text)
+        self.assertNotRegex(self.text, "systemctl enable|bootstrap_expect|retry_join")
 
 
 class ManPage(unittest.TestCase):
@@ -216,9 +219,15 @@ class Scripts(unittest.TestCase):
             ran = run("sh", "-n", PACKAGING / "debian" / name)
             self.assertEqual((ran.returncode, ran.stderr), (0, ""), name)
 
-    def test_everything_below_etc_is_a_conffile(self):
-        files = [f"/etc/conclave/{path.name}" for path in (PACKAGING / "config").iterdir()]
-        self.assertEqual((PACKAGING / "debian" / "conffiles").read_text().split(), files)
+    def test_an_upgrade_recognises_the_unedited_configuration_of_every_release(self):
+        releases = (ROOT / "scripts/releases.txt").read_text()
+        for commit in re.findall(r"[0-9a-f]{40}", releases):
+            old = run("git", "-C", ROOT, "show", f"{commit}:packaging/config/conclave.hcl")
+            if old.returncode != 0:
+                self.skipTest("this is no clone")
+            if old.stdout != (PACKAGING / "config/conclave.hcl").read_text():
+                self.assertIn(hashlib.md5(old.stdout.encode()).hexdigest(),
+                              (PACKAGING / "debian/postinst").read_text(), commit)
 
 
 if __name__ == "__main__":
