@@ -19,7 +19,7 @@ admin_token() { booted cat /var/lib/conclave/security/admin-token; }
 restart() { booted systemctl restart conclave-server; }
 
 # Systemd wants a hierarchy of control groups; not every machine has the one that it needs.
-start_systemd() {  # tree
+start_systemd() {  # tree [flags of systemd-nspawn]
   # shellcheck disable=SC2016  # The inner shell expands it.
   SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 unshare --mount bash -c '
     umount -R /sys/fs/cgroup
@@ -28,8 +28,12 @@ start_systemd() {  # tree
     echo $$ >"/sys/fs/cgroup/$1/cgroup.procs"
     mount -t tmpfs none /run/systemd/nspawn
     exec systemd-nspawn --directory="$0" --private-network --boot --register=no --keep-unit \
-      --link-journal=no --console=pipe' "$1" "conclave-package-$HOST" &>"$SCRATCH/$HOST.log" &
+      --link-journal=no --console=pipe "${@:2}"' "$1" "conclave-package-$HOST" "${@:2}" \
+    &>"$SCRATCH/$HOST.log" &
   PID["$HOST"]=$!
+}
+
+await_systemd() {
   expect "$HOST runs" active 60 booted systemctl is-active multi-user.target ||
     { tail "$SCRATCH/$HOST.log"; exit 1; }
 }
@@ -38,6 +42,7 @@ boot() {
   inside apt-get install -y -qq systemd-sysv >/dev/null 2>&1
   umount "$TREE/proc"
   start_systemd "$TREE"
+  await_systemd
   # A host has a private address.
   beside ip link add eth0 type veth peer name eth1
   beside ip address add 10.0.0.1/24 dev eth0

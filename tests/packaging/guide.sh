@@ -5,13 +5,11 @@
 # servers restart one by one, and two of them stop while a second cluster is scraped too. Last, the
 # cluster is rebuilt: from the survivor, and then from its backups on a wiped host.
 source "$(dirname "$0")/main_job.sh"
-source tests/packaging/debian_tree.sh
+source tests/packaging/hosts.sh
 
 GUIDE=${CONCLAVE_GUIDE:-docs/start/cluster.md}
 SERVICES=1000
 
-on() { HOST=host$1 booted "${@:2}"; }  # number command...
-manage() { on "$1" conclave "${@:2}"; }
 prometheus_says() {  # filter query
   curl -sS -m 20 --noproxy '*' -G --data-urlencode "query=$2" http://10.0.0.1:9090/api/v1/query |
     jq -rc ".data.result | $1"
@@ -20,32 +18,14 @@ value_of() { prometheus_says '.[0].value[1]' "$1"; }
 
 expect_first_scrape() { expect "four nodes are scraped" 4 90 value_of 'sum(up{job="conclave"})'; }
 
-# The hosts have what an installer leaves: systemd, D-Bus, and SSH between them. The bridge is
-# inside this test's network namespace.
+# The hosts have what an installer leaves: systemd, D-Bus, and SSH between them.
 boot_four_hosts() {
-  local n tree
   inside apt-get install -y -qq systemd-sysv dbus openssh-server >/dev/null 2>&1
   # shellcheck disable=SC2016  # The inner shell expands it.
   inside sh -c 'ssh-keygen -q -t ed25519 -N "" -f /root/.ssh/id_ed25519
     cp /root/.ssh/id_ed25519.pub /root/.ssh/authorized_keys
     echo "10.0.0.* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >/root/.ssh/known_hosts'
-  umount "$TREE/proc"
-  rm -f "$TREE/var/lib/dbus/machine-id"
-  : >"$TREE/etc/machine-id"
-  : >"$TREE/etc/resolv.conf"
-  ip link add lan type bridge
-  ip address add 10.0.0.9/24 dev lan
-  ip link set lan up
-  for n in 1 2 3 4; do
-    tree=$WORK/host$n
-    cp -a --reflink=auto "$TREE" "$tree"
-    echo "host$n" >"$tree/etc/hostname"
-    echo "127.0.0.1 localhost host$n" >"$tree/etc/hosts"
-    HOST=host$n start_systemd "$tree"
-    ip link add "to$n" master lan up type veth peer name eth0 netns "$(HOST=host$n init_pid)"
-    HOST=host$n beside ip address add "10.0.0.$n/24" dev eth0
-    HOST=host$n beside ip link set eth0 up
-  done
+  boot_hosts 1 2 3 4
 }
 
 join_token() { sed -n 's/^  echo \(.*\) | conclave cluster join.*/\1/p' "$SCRATCH/output"; }
@@ -89,7 +69,6 @@ run_guide() {  # language file...
 }
 
 changed() { "$@" -format json | jq .Changed; }
-fails_with() { ! "${@:2}" &>"$SCRATCH/failure" && grep -F "$1" "$SCRATCH/failure"; }
 
 check_setup() {
   local n
@@ -192,14 +171,6 @@ start_second_cluster() {
   PID["other"]=$!
   on 1 sed -i 's/"10.0.0.3:9107"/&, "10.0.0.9:9107"/' /etc/prometheus/prometheus.yml
   on 1 systemctl reload prometheus
-}
-
-show_logs() {
-  local n
-  for n in 1 2 3 4; do
-    on $n journalctl --no-pager -o short-precise >"$SCRATCH/journal$n.log"
-    passed || on $n journalctl --no-pager -o cat -n 8 -u 'conclave-*'
-  done
 }
 
 everyday_load() {
