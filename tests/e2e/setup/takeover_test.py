@@ -23,13 +23,17 @@ class Takeover(unittest.TestCase):
                              ([], ["join", "-server"])]:
             with self.subTest(started=flags, command=words):
                 host = self.started(*flags)
-                host.cli("services", "register", "-name=kept")
+                # Without a leader, the response takes seconds, but the file is written first.
+                registration = self.enterContext(host.spawn("services", "register", "-name=kept"))
+                services = host.data / "agent/services"
+                eventually(lambda at=services: list(at.glob("?" * 64)))
+                registration.kill()
                 self.assertIn("Stop it, and run this command again",
                               host.cli(*host.words(*words), token=token, code=1))
                 host.stop()
                 summary = host.set_up(*words, token=token)
                 self.assertEqual((host.data / "raft").exists(), summary["Server"])
-                self.assertEqual(len(list((host.data / "agent/services").iterdir())), 1)
+                self.assertEqual(len(list(services.iterdir())), 1)
 
     def test_any_remains_of_a_cluster_are_refused(self) -> None:
         blank = self.started("-server")
