@@ -2,7 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <functional>
+#include <sstream>
+#include <tuple>
+
 #include "api/acl/admin_token.h"
+#include "api/acl/host_socket.h"
 #include "api/codec/indent.h"
 #include "api/codec/writer.h"
 #include "api/model/operator.h"
@@ -10,10 +15,15 @@
 #include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "cli/commands/acl/admin_access.h"
+#include "cli/commands/polling.h"
 #include "cli/offline/node_security.h"
 
 namespace conclave::cli::setup {
 namespace {
+
+/// An agent of a secured cluster opens root's socket just after it has stored its node token.
+constexpr Polling host_socket_wait{.pause = std::chrono::milliseconds(100),
+                                   .timeout = std::chrono::seconds(5)};
 
 /// "" if the node needs no start.
 std::string start_command(const Host& host) {
@@ -36,13 +46,24 @@ std::string join_command(const Host& host, const std::string& token) {
 
 /// Runs `doctor` for this node, whatever address and token the caller's environment names.
 void print_verdict(const Host& host) {
-  Terminal terminal = host.call().terminal;
-  terminal.environment = [&](std::string_view name) -> std::optional<std::string> {
+  const auto has_socket = [&] { return path_exists(host.in_data(api::host_socket_file)); };
+  if (!host.config().server && host.has_changed())
+    std::ignore = poll_while(host_socket_wait, has_socket, std::logical_not());
+  const auto environment = [&](std::string_view name) -> std::optional<std::string> {
     if (name == "CONCLAVE_DATA_DIR") return host.config().data_dir;
     return std::nullopt;
   };
+  const Terminal& own = host.call().terminal;
+  std::stringstream report;
+  Terminal terminal{
+      own.in, report, own.err, environment, own.http, own.http_task, own.check_configuration};
   dispatch(declared_commands(), "conclave", terminal,
            {"doctor", "-config=" + host.config_directory()});
+  // The verdict is one sentence or a list of problems. The notes behind it are left out.
+  bool is_first = true;
+  for (std::string line; std::getline(report, line); is_first = false) {
+    if (is_first || line.find_first_of("!- ") == 0) own.out << line << "\n";
+  }
 }
 
 void print_json(const Host& host, const Summary& summary) {
