@@ -60,7 +60,7 @@ setup_in_the_sandbox() {
   write 5 /etc/default/conclave-server <<<AWS_EC2_METADATA_DISABLED=true
   MODE=600 init_refuses "a file that only root can read" "own.hcl: Permission denied" ''
   init_refuses "a low port" "port 53: Permission denied" 'ports { dns = 53 }'
-  init_refuses "data in /home" "write to /home/a/data" 'data_dir = "/home/a/data"'
+  init_refuses "data in /home" "write to /home/data" 'data_dir = "/home/data"'
   init_refuses "a read-only path" "Read-only file system" 'pid_file = "/srv/pid"'
   init_refuses "root's directory" "chown conclave: /mnt/nas" '' -backup file:///mnt/nas
   init_refuses "backups in /tmp" "deletes the files" '' -backup file:///tmp/backups
@@ -178,7 +178,6 @@ set_up_cluster() {
   for n in 1 2 4; do
     succeeds "host$n starts a server before setup" on $n systemctl enable --now conclave-server
   done
-  write 1 /etc/conclave/own.hcl <<<'autopilot { cleanup_dead_servers = false }'
   succeeds "init takes it over" manage 1 cluster init -backup /mnt/nas/cluster || return
   succeeds "so does join -server" join_cluster 2 -server
   succeeds "a third server joins" join_cluster 3 -server
@@ -269,6 +268,7 @@ new_addresses() {
 }
 
 replace_server() {
+  manage 1 operator autopilot set-config -cleanup-dead-servers=false >/dev/null
   power_off 3 KILL
   soon "the cluster outlives a server" manage 1 kv put a replaced
   succeeds "host5 has the package" install_package 5

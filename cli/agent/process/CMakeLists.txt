@@ -4,7 +4,8 @@ conclave_library(COLD
        daemon_request daemon_members daemon_security daemon_federation daemon_problems daemon_http
        agent_local agent_acl agent_link agent_checks agent_sync agent_dns daemon_dns agent_http
        cli_agent_sockaddr cli_agent_discover cli_agent_config cli_commands cli_offline cli_convert
-       cli_wrapper daemon_agentless agent_xds daemon_server fmt::fmt Threads::Threads)
+       cli_wrapper daemon_agentless agent_xds daemon_server api_cloud_object_store fmt::fmt
+       Threads::Threads)
 if(TARGET PkgConfig::SYSTEMD)
   target_link_libraries(cli_agent_process PUBLIC PkgConfig::SYSTEMD)
   target_compile_definitions(cli_agent_process PRIVATE CONCLAVE_HAS_SYSTEMD)

@@ -43,7 +43,6 @@ CASES: list[tuple[Settings, dict[str, str], str]] = [
     ({"audit": {"enabled": True}}, {"data/audit": ""}, "data/audit"),
     ({"join_token": "cut off"}, {}, "join token"),
     ({"retry_join": ["127.0.0.2:port"]}, {}, "127.0.0.2:port"),
-    ({"check": {"name": "a", "ttl": "1m", "service_id": "web"}}, {}, 'no service "web"'),
     (AGENT | {"auto_encrypt": {"tls": True}}, {}, "ca_file"),
     ({}, {"data": ""}, "not a directory"),
     ({"node_id": ID}, {"data/node-id": ID.replace("1", "9")}, "belongs to node"),

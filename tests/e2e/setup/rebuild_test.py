@@ -100,7 +100,8 @@ class Rebuild(unittest.TestCase):
         self.first.stop()
         second = BareHost(self)
         for host in (self.fresh, second):
-            host.configure('pid_file = "/dev/null/pid"')  # Interrupts the rebuild at the start.
+            # The rebuild makes that path a directory, and so is interrupted at the start.
+            host.configure(f'pid_file = "{host.data}/raft"')
             self.assertIn("not ready", rebuild(host, self.source, code=1))
             host.configure("")
         self.assertIn("had other flags", rebuild(self.fresh, self.source, "-copy", code=1))
