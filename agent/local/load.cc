@@ -1,5 +1,6 @@
 // LocalState at start-up and reload: definition files and what was registered over HTTP before.
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -48,6 +49,11 @@ std::vector<std::string> gone(const std::map<std::string, Record>& records,
   return ids;
 }
 
+void log_if_skipped(std::string_view what, const std::string& id, const Result<void>& done) {
+  if (done) return;
+  log_error("agent", "Skipped {} {} in the data directory: {}", what, id, done.error().message);
+}
+
 }  // namespace
 
 Result<void> LocalState::validate_of_file(api::ServiceDefinition& service) const {
@@ -60,19 +66,10 @@ Result<void> LocalState::validate_of_file(api::ServiceDefinition& service) const
   return {};
 }
 
-/// `services`: those of the files.
-Result<void> LocalState::validate_of_file(api::CheckDefinition& check,
-                                          const std::set<std::string>& services) const {
+Result<void> LocalState::validate_of_file(api::CheckDefinition& check) const {
   normalise(check);
   auto valid = validate_check(check);
   if (valid) valid = scripts_allowed(check, options_.scripts, Origin::file);
-  const std::string& service_id = check.service_id;
-  const auto other = services_.find(service_id);
-  const bool is_known = service_id.empty() || services.contains(service_id) ||
-                        (other != services_.end() && other->second.origin == Origin::api);
-  if (valid && !is_known) {
-    valid = fail(ErrorCode::bad_request, "ServiceID \"" + service_id + "\" does not exist");
-  }
   if (!valid) return in_check(check, valid.error());
   return {};
 }
@@ -84,47 +81,67 @@ Result<void> LocalState::apply_of_file(const api::ServiceDefinition& service) {
 }
 
 Result<void> LocalState::apply_of_file(const api::CheckDefinition& check) {
+  if (!check_service_exists(check)) return {};  // attach_file_checks() adds it later.
   auto done = register_check(check, Origin::file);
   if (!done) return in_check(check, done.error());
   return {};
 }
 
+void LocalState::keep_file_checks(const FileDefinitions& files) {
+  file_checks_.clear();
+  file_services_.clear();
+  for (const auto& check : files.checks) file_checks_[check.service_id].push_back(check);
+  for (const auto& service : files.services) file_services_.insert(service.id);
+}
+
+Result<void> LocalState::attach_file_checks(const std::string& service_id) {
+  const auto own = file_checks_.find(service_id);
+  if (own == file_checks_.end()) return {};
+  for (const api::CheckDefinition& check : own->second) {
+    if (!checks_.contains(check.id)) CONCLAVE_TRY(put_check(check, Source::file));
+  }
+  return {};
+}
+
+/// Whether a file adds this check to a service that no file defines. The application that
+/// registers the service does not own the check, and cannot remove it.
+bool LocalState::is_attached(const std::string& check_id) const {
+  const std::string& service_id = checks_.at(check_id).definition.service_id;
+  const auto own = file_checks_.find(service_id);
+  return !service_id.empty() && !file_services_.contains(service_id) && own != file_checks_.end() &&
+         std::ranges::count(own->second, check_id, &api::CheckDefinition::id) > 0;
+}
+
 Result<void> LocalState::load(const FileDefinitions& files) {
   CONCLAVE_TRY(files_.create_directories());
   FileDefinitions checked = files;
-  // A file's check may belong to a service that was registered over HTTP, so those services come
-  // first; put_check() and register_service() let the file's definition win.
+  for (api::ServiceDefinition& service : checked.services) CONCLAVE_TRY(validate_of_file(service));
+  for (api::CheckDefinition& check : checked.checks) CONCLAVE_TRY(validate_of_file(check));
   resumes_ = was_alive_lately();
-  load_persisted();
-  std::set<std::string> services;
-  for (api::ServiceDefinition& service : checked.services) {
-    CONCLAVE_TRY(validate_of_file(service));
-    services.insert(service.id);
-  }
-  for (api::CheckDefinition& check : checked.checks) {
-    CONCLAVE_TRY(validate_of_file(check, services));
-  }
+  load_stored_services();
   for (const api::ServiceDefinition& service : checked.services) {
     CONCLAVE_TRY(apply_of_file(service));
   }
+  // A file's check deletes the stored one of the same ID.
   for (const api::CheckDefinition& check : checked.checks) CONCLAVE_TRY(apply_of_file(check));
+  load_stored_checks();
+  // Only now, because adding a TTL check a second time would restart its time.
+  keep_file_checks(checked);
   resumes_ = false;
   mark_alive();
   return {};
 }
 
-void LocalState::load_persisted() {
-  const auto skipped = [](std::string_view what, const std::string& id, const Result<void>& done) {
-    if (!done) {
-      log_error("agent", "Skipped {} {} in the data directory: {}", what, id, done.error().message);
-    }
-  };
+void LocalState::load_stored_services() {
   for (api::ServiceDefinition& service : files_.load_services()) {
     const std::string id = service.id;
     Result<void> done = validate_service(service);
     if (done) done = put_service(std::move(service), Source::data_dir);
-    skipped("service", id, done);
+    log_if_skipped("service", id, done);
   }
+}
+
+void LocalState::load_stored_checks() {
   for (api::CheckDefinition& check : files_.load_checks()) {
     const std::string id = check.id;
     const bool maintenance = check_type(check) == CheckType::none;
@@ -134,7 +151,8 @@ void LocalState::load_persisted() {
     if (done && !maintenance) done = validate_check(check);
     if (done) done = scripts_allowed(check, options_.scripts, Origin::api);
     if (done) done = put_check(std::move(check), Source::data_dir);
-    skipped("check", id, done);
+    log_if_skipped("check", id, done);
+    if (done && maintenance) log_warn("agent", "Still in maintenance mode: check={}", id);
   }
 }
 
@@ -148,13 +166,14 @@ Task<Result<void>> LocalState::reload(FileDefinitions files) {
     return valid;
   };
   const auto validate_one_check = [&](api::CheckDefinition& check) {
-    Result<void> valid = validate_of_file(check, services);
-    checks.insert(check.id);
+    Result<void> valid = validate_of_file(check);
+    if (services.contains(check.service_id) || check_service_exists(check)) checks.insert(check.id);
     return valid;
   };
   Result<void> done = co_await in_turns(loop_, clock_, files.services, validate_one_service);
   if (done) done = co_await in_turns(loop_, clock_, files.checks, validate_one_check);
   if (!done) co_return done;
+  keep_file_checks(files);
 
   // Who deregisters it meanwhile does the same.
   const auto remove_one_service = [&](const std::string& id) {
@@ -165,13 +184,14 @@ Task<Result<void>> LocalState::reload(FileDefinitions files) {
   };
   const std::vector<std::string> old_services = gone(services_, services);
   done = co_await in_turns(loop_, clock_, old_services, remove_one_service);
-  if (!done) co_return done;
-  const std::vector<std::string> old_checks = gone(checks_, checks);
-  done = co_await in_turns(loop_, clock_, old_checks, remove_one_check);
 
+  // The catalog may be updated between two turns, so no instance may lack a check at any time.
   const auto apply_one = [&](const auto& definition) { return apply_of_file(definition); };
+  if (done) done = attach_file_checks("");
   if (done) done = co_await in_turns(loop_, clock_, files.services, apply_one);
   if (done) done = co_await in_turns(loop_, clock_, files.checks, apply_one);
+  const std::vector<std::string> old_checks = gone(checks_, checks);
+  if (done) done = co_await in_turns(loop_, clock_, old_checks, remove_one_check);
   co_return done;
 }
 

@@ -70,6 +70,8 @@ Result<void> LocalState::register_service(api::ServiceDefinition service, Origin
   const Source source = origin == Origin::api ? Source::api : Source::file;
   CONCLAVE_TRY(put_service(service, source));
   for (const api::CheckDefinition& check : service.checks) CONCLAVE_TRY(put_check(check, source));
+  if (origin == Origin::file || !file_services_.contains(service.id))
+    CONCLAVE_TRY(attach_file_checks(service.id));
   if (replace_checks) remove_unnamed_checks(service);
   tell_of(service.id);
   return {};
@@ -123,7 +125,9 @@ void LocalState::set_service_row(const api::ServiceDefinition& service) {
 void LocalState::remove_unnamed_checks(const api::ServiceDefinition& service) {
   std::set<std::string> unnamed = checks_of_only(service.id);
   for (const api::CheckDefinition& check : service.checks) unnamed.erase(check.id);
-  for (const std::string& id : unnamed) drop_check(id);
+  for (const std::string& id : unnamed) {
+    if (!is_attached(id)) drop_check(id);
+  }
 }
 
 Result<void> LocalState::check_service_exists(const api::CheckDefinition& check) const {
@@ -259,6 +263,7 @@ Result<void> LocalState::remove_service(const std::string& id) {
 Result<void> LocalState::remove_check(const std::string& id) {
   const auto check = checks_.find(id);
   if (check == checks_.end()) return unknown_check(id);
+  if (is_attached(id)) return {};
   const std::string service_id = check->second.definition.service_id;
   drop_check(id);
   tell_of(service_id);
@@ -306,9 +311,11 @@ void LocalState::update_check(const std::string& id, CheckStatus status, std::st
   record.is_restored = false;
   unconfirmed_.erase(id);
   if (options_.discard_check_output) output.clear();
-  const bool is_first =
-      explains_failure(status, output) && !std::exchange(record.is_explained, true);
   const bool same_status = row.check.status == status_text(status);
+  const bool fills_blank =
+      same_status && status == CheckStatus::passing && row.check.output.empty() && !output.empty();
+  const bool is_first = (explains_failure(status, output) || fills_blank) &&
+                        !std::exchange(record.is_explained, true);
   if (same_status && row.check.output == output) return;
   row.check.output = std::move(output);
   record.kept_expires_ns = 0;

@@ -71,9 +71,9 @@ class LocalState {
   /// nullptr = nobody. Set before anything is registered.
   void set_observer(CheckObserver* observer) { observer_ = observer; }
 
-  /// Start-up: first the files' definitions, then what was registered over HTTP before, except
-  /// where a file defines the same id. TTL checks resume. Other restored checks are critical until
-  /// they have run, because their service may have stopped with the agent.
+  /// Start-up: all services, then all checks. A file's definition replaces one of the same id that
+  /// was registered over HTTP. TTL checks resume. Other restored checks are critical until they
+  /// have run, because their service may have stopped with the agent.
   Result<void> load(const FileDefinitions& files);
   /// SIGHUP: all or nothing. What left the files is deregistered; what stays keeps its status. Of
   /// thousands of services some at a time, so that others have their turns. One
@@ -143,11 +143,14 @@ class LocalState {
 
   Result<void> check_service_exists(const api::CheckDefinition& check) const;
   Result<void> validate_of_file(api::ServiceDefinition& service) const;
-  Result<void> validate_of_file(api::CheckDefinition& check,
-                                const std::set<std::string>& services) const;
+  Result<void> validate_of_file(api::CheckDefinition& check) const;
   Result<void> apply_of_file(const api::ServiceDefinition& service);
   Result<void> apply_of_file(const api::CheckDefinition& check);
-  void load_persisted();
+  void load_stored_services();
+  void load_stored_checks();
+  void keep_file_checks(const FileDefinitions& files);
+  Result<void> attach_file_checks(const std::string& service_id);
+  bool is_attached(const std::string& check_id) const;
   Result<void> put_service(api::ServiceDefinition service, Source source);
   void keep_registered(const std::string& service_id);
   void set_service_row(const api::ServiceDefinition& service);
@@ -175,6 +178,10 @@ class LocalState {
   std::map<std::string, ServiceRecord> services_;
   std::set<std::pair<std::string, std::string>> names_;  ///< Of services, with their ids.
   std::map<std::string, CheckRecord> checks_;
+  /// The `check` blocks of the files, by service ID; "" = the node. Such a check exists whenever
+  /// its service does, so no instance is ever registered without it.
+  std::map<std::string, std::vector<api::CheckDefinition>> file_checks_;
+  std::set<std::string> file_services_;  ///< The IDs that the files define.
   bool resumes_ = false;  ///< While load() runs: the stored states of checks are recent.
   std::set<std::string> unconfirmed_;  ///< Ids; see unconfirmed_checks().
   /// When deferred outputs are due, by check. An entry counts if its check still says that time.

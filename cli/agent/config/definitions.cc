@@ -155,7 +155,7 @@ Result<void> judge_service(const Definition& definition, api::ServiceDefinition 
 
 Result<void> judge_check(const Definition& definition, api::CheckDefinition check,
                          const std::vector<api::ServiceDefinition>& services,
-                         agent::ScriptPolicy scripts) {
+                         agent::ScriptPolicy scripts, std::vector<std::string>& warnings) {
   agent::normalise(check);
   const std::string place = place_of(definition, check.name.empty() ? check.id : check.name);
   Result<void> valid = agent::validate_check(check);
@@ -165,10 +165,11 @@ Result<void> judge_check(const Definition& definition, api::CheckDefinition chec
     return (service.id.empty() ? service.name : service.id) == check.service_id;
   });
   if (found || check.service_id.empty()) return {};
-  return fail(ErrorCode::bad_request,
-              fmt::format("{}: there is no service \"{}\" in this configuration: define it or "
-                          "correct service_id",
-                          place, check.service_id));
+  warnings.push_back(
+      fmt::format("{}: there is no service \"{}\" in this configuration, so the check runs only "
+                  "while that ID is registered over HTTP",
+                  place, check.service_id));
+  return {};
 }
 
 /// Like place_of(), for a service that has not been decoded.
@@ -283,7 +284,7 @@ Result<Definitions> read_definitions(const Settings& settings, agent::ScriptPoli
     CONCLAVE_TRY_ASSIGN(auto check, read_check(definition));
     drop_unknown_status(place_of(definition, check.name.empty() ? check.id : check.name), check,
                         read.warnings);
-    CONCLAVE_TRY(judge_check(definition, check, read.services, scripts));
+    CONCLAVE_TRY(judge_check(definition, check, read.services, scripts, read.warnings));
     read.checks.push_back(std::move(check));
   }
   return read;

@@ -324,16 +324,30 @@ TEST_F(LocalFiles, nothing_is_kept_without_a_data_directory) {
   EXPECT_EQ(files_in("services") + files_in("checks") + files_in("check-state"), 0u);
 }
 
-TEST_F(LocalFiles, a_check_of_a_file_may_belong_to_any_known_service_and_to_no_other) {
+TEST_F(LocalFiles, a_check_of_a_file_exists_whenever_its_service_from_http_does) {
   register_web();
   api::CheckDefinition check = ttl_definition("c");
   check.service_id = "web";
   start({{}, {check}});
   EXPECT_EQ(row("c").service_name, "web");
-  check.service_id = "nobody";
-  LocalState other(loop, clock, local_options(), Rng(1));
-  EXPECT_EQ(other.load({{}, {check}}).error().message,
-            "Failed to register check \"c\": ServiceID \"nobody\" does not exist");
+  ASSERT_TRUE(state->remove_service("web").has_value());
+  start({{}, {check}});
+  EXPECT_TRUE(state->checks().empty());
+  ASSERT_TRUE(state->register_service(service_definition("web"), Origin::api, true).has_value());
+  ASSERT_TRUE(state->remove_check("c").has_value());
+  EXPECT_EQ(row("c").service_name, "web");
+  ASSERT_TRUE(reload({}).has_value());
+  EXPECT_TRUE(state->checks().empty());
+}
+
+TEST_F(LocalFiles, only_the_first_output_of_a_check_that_begins_as_passing_is_sent_at_once) {
+  register_web({http_definition()});
+  const std::string id = state->checks().begin()->first;
+  for (const std::string output : {"first", "second"}) {
+    state->check_sent(row(id));
+    state->update_check(id, CheckStatus::passing, output);
+    EXPECT_EQ(state->image().unsynced_checks.contains(id), output == "first");
+  }
 }
 
 TEST_F(LocalFiles, a_wrong_definition_names_itself) {

@@ -174,7 +174,6 @@ TEST_F(Config, every_mistake_is_named_in_one_sentence) {
        "invalid config key service.check.intervall"},
       {R"({"service":{"port":1}})", "service.name is missing"},
       {R"({"check":{"ttl":"1s"}})", "check.name is missing"},
-      {R"({"check":{"name":"c","service_id":"nope","ttl":"1s"}})", "there is no service \"nope\""},
       {R"({"ports":{"http":"abc"}})", "ports.http must be a whole number, not \"abc\""},
       {R"({"ports":{"http":70000}})", "ports.http must be a port"},
       {R"({"server":"perhaps"})", "server must be true or false"},

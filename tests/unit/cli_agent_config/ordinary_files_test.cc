@@ -155,7 +155,6 @@ TEST_F(OrdinaryFiles, invalid_values_are_refused_with_file_and_position) {
       {R"({"service":{"name":"w","check":{"ttl":"0s"}}})", "service.check has no check type"},
       {R"({"service":{"name":"w","checks":[{"ttl":"9s"},{"ttl":"0s"}]}})",
        "service.checks has no check type"},
-      {R"({"check":{"name":"c","service_id":"w","ttl":"9s"}})", "there is no service \"w\""},
       {R"({"retry_join":["8301"]})",
        "retry_join: \"8301\" is not a valid join address: an IPv4 address"},
       {R"({"retry_join":["a b"]})",
