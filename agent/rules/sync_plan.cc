@@ -92,24 +92,17 @@ void reconcile_checks(LocalImage& local, const CatalogImage& catalog) {
   }
 }
 
-/// Registers a service with those of its checks that are out of sync and have the same token.
+/// Registers a service with those of its checks that are out of sync. They need the same
+/// permission as the service, whatever token registered them.
 SyncOperation registration(const LocalImage& local, const std::string& id) {
   const std::string& token = local.services.at(id).token;
   SyncOperation operation{Kind::register_service, id, {}, token};
   const auto own = local.checks_of.find(id);
   if (own == local.checks_of.end()) return operation;
   for (const std::string& check_id : own->second) {
-    if (!local.unsynced_checks.contains(check_id)) continue;
-    if (local.checks.at(check_id).token == token) operation.checks.push_back(check_id);
+    if (local.unsynced_checks.contains(check_id)) operation.checks.push_back(check_id);
   }
   return operation;
-}
-
-/// True if the registration of its service includes the check.
-bool is_carried(const LocalImage& local, const LocalCheck& check) {
-  const std::string& service_id = check.check.service_id;
-  return local.unsynced_services.contains(service_id) &&
-         local.services.at(service_id).token == check.token;
 }
 
 }  // namespace
@@ -130,17 +123,21 @@ std::vector<SyncOperation> plan(const LocalImage& local, std::size_t most) {
     if (is_full()) return operations;
     operations.push_back({Kind::deregister_service, id, {}, removed.token});
   }
+  const auto add_checks = [&](bool critical) {
+    for (const std::string& id : local.unsynced_checks) {
+      if (is_full()) return;
+      const LocalCheck& row = local.checks.at(id);
+      if (local.unsynced_services.contains(row.check.service_id)) continue;
+      if ((parse_status(row.check.status) == CheckStatus::critical) == critical)
+        operations.push_back({Kind::register_check, id, {}, row.token});
+    }
+  };
+  add_checks(true);
   for (const std::string& id : local.unsynced_services) {
     if (is_full()) return operations;
     operations.push_back(registration(local, id));
   }
-  for (const std::string& id : local.unsynced_checks) {
-    if (is_full()) return operations;
-    const LocalCheck& check = local.checks.at(id);
-    if (!is_carried(local, check)) {
-      operations.push_back({Kind::register_check, id, {}, check.token});
-    }
-  }
+  add_checks(false);
   // After the new checks, because an instance without any check counts as passing.
   for (const auto& [id, token] : local.removed_checks) {
     if (is_full()) return operations;

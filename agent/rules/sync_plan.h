@@ -24,14 +24,15 @@ struct SyncOperation {
   enum class Kind { deregister_service, register_service, deregister_check, register_check, node };
   Kind kind;
   std::string id;  ///< Service or check.
-  /// For register_service: the checks to send with it, which have the same token.
+  /// For register_service: the checks to send with it, under its token.
   std::vector<std::string> checks;
   std::string token;
 
   friend bool operator==(const SyncOperation&, const SyncOperation&) = default;
 };
 
-/// The first `most` operations: services with their checks, the remaining checks, then the node.
+/// The first `most` operations. What keeps traffic away comes first: removed services, critical
+/// checks, services with all their checks, the other checks, removed checks, then the node.
 /// The checks of a removed service need no operation of their own. While another node has this
 /// name, the only operation is to register the node: nothing else under that name may be touched
 /// until the servers have accepted it.

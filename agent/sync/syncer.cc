@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "agent/rules/sync_timing.h"
+#include "api/model/agent_catalog.h"
 #include "base/run/log.h"
 #include "base/run/sleep.h"
 
@@ -231,6 +232,7 @@ Task<Syncer::Verdict> Syncer::carry_out_all(std::vector<SyncOperation> operation
   Verdict verdict = Verdict::done;
   for (const SyncOperation& operation : operations) {
     if (job_.is_stopped()) co_return Verdict::hopeless;
+    if (verdict != Verdict::done && operation.id == api::unsynced_check_id) continue;
     const Result<void> done = co_await carry_out(operation);
     if (done) continue;
     verdict = Verdict::refused;
@@ -290,9 +292,19 @@ std::string Syncer::own_token(TokenUse use) const {
   return options_.tokens == nullptr ? std::string() : options_.tokens->secret_for(use);
 }
 
-/// What was registered without a token is written with one of the agent's.
+/// What was registered without a token is written with its service's, or one of the agent's.
 std::string Syncer::token_of(const SyncOperation& operation) const {
   if (!operation.token.empty()) return operation.token;
+  if (const auto check = local_.checks().find(operation.id);
+      operation.kind == SyncOperation::Kind::register_check && check != local_.checks().end()) {
+    const auto service = local_.services().find(check->second.definition.service_id);
+    if (service != local_.services().end()) {
+      const auto& [definition, origin] = service->second;
+      if (!definition.token.empty()) return definition.token;
+      if (origin == Origin::file && operation.id.starts_with(service_maintenance_prefix))
+        return own_token(TokenUse::config_files);
+    }
+  }
   const auto use_for = [&](const auto& records) {
     const auto record = records.find(operation.id);
     const bool is_of_file = record != records.end() && record->second.origin == Origin::file;
@@ -378,6 +390,21 @@ Task<Result<void>> Syncer::send(CatalogRegistration body, std::string token) {
   co_return done;
 }
 
+/// Fails if the catalog lacks a critical check of the node, so that a service would look healthy.
+Result<void> Syncer::check_node_status_is_sent() const {
+  for (const api::HealthCheck& check : local_.checks_of("")) {
+    if (parse_status(check.status) != CheckStatus::critical) continue;
+    const std::string& id = check.check_id;
+    // An agent without a token for its node may never be allowed to write its other checks.
+    const bool is_required = id == node_maintenance_id || !own_token(TokenUse::own).empty();
+    if (local_.image().unsynced_checks.contains(id) ||
+        (is_required && denied_.contains("check=" + id))) {
+      return fail(ErrorCode::failed, "the critical check " + id + " must be written first");
+    }
+  }
+  return {};
+}
+
 Task<Result<void>> Syncer::send_service(SyncOperation operation) {
   const LocalImage& image = local_.image();
   const auto service = image.services.find(operation.id);
@@ -385,6 +412,7 @@ Task<Result<void>> Syncer::send_service(SyncOperation operation) {
   if (service == image.services.end() || !image.unsynced_services.contains(operation.id)) {
     co_return Result<void>{};
   }
+  CONCLAVE_CO_TRY(check_node_status_is_sent());
   CatalogRegistration body = registration();
   body.service = service->second.service;
   for (const std::string& id : operation.checks) {

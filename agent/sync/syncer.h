@@ -74,6 +74,7 @@ class Syncer {
   Task<Verdict> carry_out_all(std::vector<SyncOperation> operations);
   void log_failure(const SyncOperation& operation, const Error& error);
   Task<Result<void>> carry_out(SyncOperation operation);
+  Result<void> check_node_status_is_sent() const;
   Task<Result<void>> send_service(SyncOperation operation);
   Task<Result<void>> send_check(SyncOperation operation);
   Task<Result<void>> send_node();

@@ -78,13 +78,24 @@ TEST_F(SyncPlan, sends_what_differs) {
   EXPECT_EQ(full(), (std::vector<SyncOperation>{{Kind::node, "", {}, ""}}));
 }
 
-TEST_F(SyncPlan, sends_a_check_of_another_token_by_itself) {
+TEST_F(SyncPlan, sends_a_check_of_another_token_with_its_service) {
   catalog = {};
   catalog.node = local.node;
   local.checks["web-ttl"].token = "t";
   local.checks.erase("mem");
-  EXPECT_EQ(full(), (std::vector<SyncOperation>{{Kind::register_service, "web", {}, ""},
-                                                {Kind::register_check, "web-ttl", {}, "t"}}));
+  EXPECT_EQ(full(), (std::vector<SyncOperation>{{Kind::register_service, "web", {"web-ttl"}, ""}}));
+}
+
+TEST_F(SyncPlan, sends_a_critical_check_of_the_node_before_any_service) {
+  catalog = {};
+  local.checks["mem"].check.status = "critical";
+  EXPECT_EQ(full().front(), (SyncOperation{Kind::register_check, "mem", {}, ""}));
+}
+
+TEST_F(SyncPlan, sends_a_failure_before_a_recovery) {
+  catalog.checks["mem"].status = local.checks["web-ttl"].check.status = "critical";
+  EXPECT_EQ(full(), (std::vector<SyncOperation>{{Kind::register_check, "web-ttl", {}, ""},
+                                                {Kind::register_check, "mem", {}, ""}}));
 }
 
 TEST_F(SyncPlan, trap_20_removes_services_and_checks_that_only_the_catalog_has) {
