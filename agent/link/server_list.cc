@@ -40,6 +40,10 @@ Result<Remembered> parse(const std::string& text) {
 Result<void> ServerList::load() {
   if (path_.empty() || !path_exists(path_)) return {};
   CONCLAVE_TRY_ASSIGN(const std::string text, read_file(path_, file_bytes_max));
+  if (text.empty()) {
+    log_warn("agent", "{} is empty, so this agent must join its cluster again", path_);
+    return {};
+  }
   auto remembered = parse(text);
   const auto cluster = remembered ? parse_uuid(remembered->cluster_id) : std::nullopt;
   if (!cluster) {

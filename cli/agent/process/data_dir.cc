@@ -11,7 +11,9 @@
 
 #include "base/core/text.h"
 #include "base/core/uuid.h"
+#include "base/net/tls/certificates.h"
 #include "base/run/random.h"
+#include "cli/offline/node_security.h"
 #include "cli/offline/rebuild.h"
 
 namespace conclave::cli {
@@ -19,10 +21,24 @@ namespace {
 
 constexpr std::size_t node_id_bytes_max = 256;
 
+/// An empty file counts as missing, except on a server, whose log belongs to the lost ID.
+bool has_node_id(const std::string& directory) {
+  const std::string path = directory + "/node-id";
+  return path_exists(path) &&
+         (read_file(path, node_id_bytes_max) != "" || path_exists(directory + "/raft"));
+}
+
+/// A secured node whose file was emptied can only run with the ID in its certificate.
+std::string new_node_id(const std::string& directory) {
+  if (!path_exists(directory + "/node-id")) return random_uuid();
+  const auto facts = read_certificate(read_file(SecurityFiles(directory).certificate).value_or(""));
+  return facts && facts->node ? facts->node->id : random_uuid();
+}
+
 Result<std::string> settle_node_id(const std::string& directory, const std::string& wanted) {
   const std::string path = directory + "/node-id";
-  if (!path_exists(path)) {
-    std::string id = wanted.empty() ? random_uuid() : to_lower_ascii(wanted);
+  if (!has_node_id(directory)) {
+    std::string id = wanted.empty() ? new_node_id(directory) : to_lower_ascii(wanted);
     CONCLAVE_TRY(write_file_atomically(path, id + "\n"));
     return id;
   }
@@ -51,7 +67,7 @@ Result<void> DataDir::check(const std::string& path, const std::string& node_id)
   if (std::filesystem::exists(status) && !std::filesystem::is_directory(status)) {
     return fail(ErrorCode::io, fmt::format("data_dir \"{}\" is not a directory", path));
   }
-  if (path_exists(path + "/node-id")) CONCLAVE_TRY(settle_node_id(path, node_id));
+  if (has_node_id(path)) CONCLAVE_TRY(settle_node_id(path, node_id));
   return {};
 }
 
