@@ -241,9 +241,10 @@ void Link::note_renewal(const ServerCalls::HoldState& standing) {
   passed_on_ = standing.passed_on;
   told_period_ = standing.renew_period;
   told_renewal_at_ = now + standing.renew_in;
-  // A node that has yet to present itself syncs after that anyway.
-  if (standing.restored_at > restored_at_ && presented_ && restored_) restored_();
-  restored_at_ = std::max(restored_at_, standing.restored_at);
+  if (standing.restored_at > restored_at_ && presented_) {
+    restored_at_ = standing.restored_at;
+    if (restored_) restored_();
+  }
   if (standing.passed_on) contact_.store(now.count(), std::memory_order_relaxed);
 }
 

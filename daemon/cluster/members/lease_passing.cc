@@ -8,6 +8,7 @@
 #include "base/run/random.h"
 #include "daemon/cluster/members/join_rules.h"
 #include "daemon/cluster/members/records.h"
+#include "daemon/cluster/members/returning_node.h"
 #include "daemon/core/replica/call_leader.h"
 #include "daemon/core/replica/replica.h"
 #include "daemon/core/tables/members.h"
@@ -62,7 +63,9 @@ Result<LeaseReply> LeasePassing::on_renew(const api::RpcPeer& peer, const LeaseR
   // each renewal, so it keeps its own pace.
   if (peer.reads_reasons && reply.listed) reply.lease = lease_to_tell(now);
   if (peer.reads_reasons) {
-    reply.restored_at = read_last_restore(snapshot.rows()).revision;
+    // The agent starts a full sync when this rises.
+    reply.restored_at = std::max(read_last_restore(snapshot.rows()).revision,
+                                 unsynced_since(snapshot.rows(), renewal.name));
     reply.configured_at = parts_.raft.configuration_index().value;
   }
   if (reply.lease > Nanos{}) reply.renew_in = next_renewal_in(reply.lease, now, rng_.next());

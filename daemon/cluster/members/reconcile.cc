@@ -1,8 +1,10 @@
 #include "daemon/cluster/members/reconcile.h"
 
+#include "api/model/agent_catalog.h"
 #include "base/core/text.h"
 #include "base/core/thresholds.h"
 #include "daemon/cluster/members/dead_servers.h"
+#include "daemon/cluster/members/returning_node.h"
 
 namespace conclave::daemon {
 namespace {
@@ -46,9 +48,17 @@ void take_name_back(const MemberFacts& facts, std::vector<CommandBody>& commands
 
 void keep_alive(const MemberFacts& facts, std::vector<CommandBody>& commands) {
   if (facts.has_node && !facts.node_is_its_own) return take_name_back(facts, commands);
+  const bool has_returned =
+      static_cast<Status>(facts.member.status) != Status::alive || !is_older(facts, unsynced_max);
+  if (facts.has_unsynced_check && !has_returned) {
+    commands.emplace_back(
+        Deregister{.node = facts.member.name, .check_id = std::string(api::unsynced_check_id)});
+  }
   const bool wants_service = is_server(facts.member) && !facts.has_service;
   if (facts.has_node && facts.health == "passing" && !wants_service) return;
   Register registration = health_of(facts.member, true);
+  if (has_returned && facts.has_stale_instances)
+    registration.checks.push_back(unsynced_check(facts.member.name));
   if (is_server(facts.member)) registration.service = consul_service(server_port(facts.member));
   commands.emplace_back(std::move(registration));
 }

@@ -37,9 +37,11 @@ struct MemberFacts {
   std::uint64_t now_ms = 0;      ///< Cluster time.
   // Of the catalog: the node under the member's name.
   bool has_node = false;
-  bool node_is_its_own = false;  ///< The catalog's node has the member's id, or none.
-  std::string health;            ///< Status of serfHealth, "" = not there.
-  bool has_service = false;      ///< `consul`.
+  bool node_is_its_own = false;      ///< The catalog's node has the member's id, or none.
+  std::string health;                ///< Status of serfHealth, "" = not there.
+  bool has_service = false;          ///< `consul`.
+  bool has_stale_instances = false;  ///< See returning_node.h.
+  bool has_unsynced_check = false;
 };
 
 bool is_server(const api::Member& member);

@@ -8,6 +8,7 @@
 #include "base/run/sleep.h"
 #include "daemon/cluster/members/dead_servers.h"
 #include "daemon/cluster/members/leader_duties.h"
+#include "daemon/cluster/members/returning_node.h"
 #include "daemon/core/tables/checks.h"
 #include "daemon/core/tables/members.h"
 #include "daemon/core/tables/meta.h"
@@ -212,6 +213,9 @@ std::vector<MemberFacts> LeaderDuties::read_facts(std::span<const std::string> n
     if (const auto check = find_check(snapshot.rows(), name, "serfHealth")) {
       facts.health = check->status;
     }
+    facts.has_stale_instances =
+        facts.health == "critical" && has_stale_instances(snapshot.rows(), name);
+    facts.has_unsynced_check = unsynced_since(snapshot.rows(), name) != 0;
     facts.has_service =
         is_server(facts.member) && find_service(snapshot.rows(), name, "consul").has_value();
     all.push_back(std::move(facts));

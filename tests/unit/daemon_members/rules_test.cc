@@ -57,6 +57,20 @@ TEST_F(Upkeep, a_server_that_is_heard_again_is_alive_at_once) {
   EXPECT_EQ(body_as<Register>(written[1])->checks[0].status, "passing");
 }
 
+TEST_F(Upkeep, the_instances_of_a_node_that_returns_wait_for_its_agent_but_not_for_ever) {
+  set(Status::failed);
+  facts.health = "critical";
+  facts.has_stale_instances = true;
+  EXPECT_EQ(body_as<Register>(commands().at(1))->checks.at(1).check_id, "_node_unsynced");
+  set(Status::alive);
+  facts.health = "passing";
+  facts.has_unsynced_check = true;
+  facts.member.since_time_ms = facts.now_ms - 29'999;
+  EXPECT_TRUE(commands().empty());
+  ++facts.now_ms;
+  EXPECT_EQ(body_as<Deregister>(commands().at(0))->check_id, "_node_unsynced");
+}
+
 TEST_F(Upkeep, a_new_leader_takes_nobody_for_alive_or_failed_before_it_knows) {
   facts.heard = Heard{.answered = false, .ago = seconds(3)};
   EXPECT_TRUE(commands().empty());

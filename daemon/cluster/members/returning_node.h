@@ -1,0 +1,26 @@
+#pragma once
+
+/// Keeps the instances of a node that returns from a failure out of traffic until its agent has
+/// reported their checks again (api/model/agent_catalog.h).
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "api/model/catalog.h"
+#include "base/core/duration.h"
+#include "daemon/core/store/rows.h"
+
+namespace conclave::daemon {
+
+/// After this the leader removes the check itself, because an agent may lack the permission.
+inline constexpr Nanos unsynced_max = std::chrono::seconds(30);
+
+api::HealthCheck unsynced_check(const std::string& node);
+/// Whether the node's serfHealth is critical, and it has a service besides `consul`.
+bool has_stale_instances(const ReadRows& rows, std::string_view node);
+/// The revision at which the node got the check; 0 if it has none.
+std::uint64_t unsynced_since(const ReadRows& rows, std::string_view node);
+
+}  // namespace conclave::daemon
