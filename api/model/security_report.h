@@ -23,6 +23,8 @@ struct NodeSecurityReport {
   std::string certificate_ends;  ///< Expiry time; "" = the node has no certificate.
   std::string problem;           ///< The node's error if it cannot reach the next step; "" = none.
   std::string sync_problem;      ///< Why its agent cannot update the catalog; "" = it can.
+  std::string address_problem = {};  ///< An advertised address that its host lacks, and the remedy.
+  std::string copy_address = {};     ///< Where a copy of its data directory was started lately.
 
   friend bool operator==(const NodeSecurityReport&, const NodeSecurityReport&) = default;
   static constexpr auto fields() {
@@ -35,7 +37,9 @@ struct NodeSecurityReport {
                       field(0, "Version", &R::version),
                       field(0, "CertificateEnds", &R::certificate_ends),
                       field(0, "Problem", &R::problem),
-                      field(0, "SyncProblem", &R::sync_problem, Show::omit_empty)};
+                      field(0, "SyncProblem", &R::sync_problem, Show::omit_empty),
+                      field(0, "AddressProblem", &R::address_problem, Show::omit_empty),
+                      field(0, "CopyAddress", &R::copy_address, Show::omit_empty)};
   }
 };
 

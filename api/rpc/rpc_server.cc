@@ -10,9 +10,12 @@
 #include <utility>
 #include <vector>
 
+#include "api/rpc/copies.h"
 #include "api/rpc/served.h"
 #include "base/core/assert.h"
+#include "base/core/host_port.h"
 #include "base/net/listener.h"
+#include "base/run/clock.h"
 #include "base/run/run_on.h"
 
 namespace conclave::api {
@@ -202,6 +205,10 @@ void RpcServer::accept(std::shared_ptr<FramedStream> stream, const Hello& hello)
   if (refusal) {
     const std::string who = fmt::format("refused {} at {}", caller->name, stream->peer());
     return state_->send_away(std::move(stream), who, std::move(*refusal));
+  }
+  if (caller->node_id == setting.self().node_id) {
+    seen_copies().note_hello(*caller, split_host_port(stream->peer()).value_or(HostPort{}).host,
+                             system_clock().boot_now());
   }
   if (setting.met) setting.met(*caller);
   state_->place(std::move(stream), *caller);

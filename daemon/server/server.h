@@ -113,6 +113,7 @@ class Server final : public agent::Cluster {
                                  CancelToken cancellation) override {
     return membership_.force_leave(std::move(name), prune, std::move(cancellation));
   }
+  NodeTls node_tls() const { return {keyring_ ? keyring_->tls() : nullptr, options_.certificates}; }
 
  private:
   // The fronts are the part of a server that runs on other loops.
@@ -149,7 +150,6 @@ class Server final : public agent::Cluster {
   JobResult choose_first_feature_level();
   void enter(raft::Wal::Opened log);
   void replace_rolled_back_data();
-  NodeTls node_tls() const { return {keyring_ ? keyring_->tls() : nullptr, options_.certificates}; }
   void accept(std::shared_ptr<FramedStream> stream, Hello hello);
   void accept_link(std::shared_ptr<FramedStream> stream, Hello hello);
   Task<void> enrol(std::shared_ptr<FramedStream> stream, std::string details);

@@ -9,10 +9,14 @@
 #include <tuple>
 #include <vector>
 
+#include "base/core/host_port.h"
 #include "base/net/wildcard.h"
 #include "base/run/file.h"
 #include "cli/agent/process/host_interfaces.h"
+#include "cli/agent/process/setup_guard.h"
 #include "cli/agent/sockaddr/rfc_networks.h"
+#include "cli/wrapper/own_address.h"
+#include "daemon/cluster/security/join_token.h"
 
 namespace conclave::cli {
 namespace {
@@ -27,6 +31,61 @@ unsigned address_flags(const sockaddr::IpAddress& ip, std::string_view states) {
   // Address, interface index, prefix length, scope, flags.
   words >> skipped >> skipped >> skipped >> skipped >> std::hex >> flags;
   return flags;
+}
+
+/// "" unless `cluster init` or `cluster join` has set this host up.
+std::string cluster_file_text(const AgentConfig& config) {
+  for (const std::string& directory : config.config_paths) {
+    const auto text = read_file(directory + "/" + cluster_file_name);
+    if (text && text->starts_with(cluster_file_heading)) return *text;
+  }
+  return "";
+}
+
+Task<void> find_route(Loop* loop, std::vector<std::string> servers, std::string* source) {
+  constexpr Nanos lookup_timeout = std::chrono::seconds(5);
+  for (const std::string& server : servers) {
+    std::string host = split_host_port(server).value_or(HostPort{}).host;
+    const auto found = co_await source_address(loop, std::move(host), lookup_timeout);
+    if (!found) continue;
+    *source = found->ip;
+    break;
+  }
+  loop->stop();
+}
+
+/// The lasting address from which this host reaches one of `servers`; "" if there is no route.
+std::string address_toward_servers(std::vector<std::string> servers,
+                                   const sockaddr::Interfaces& interfaces,
+                                   std::string_view states) {
+  std::string source;
+  Loop loop("route");
+  loop.spawn("route", find_route(&loop, std::move(servers), &source));
+  loop.run();
+  for (const sockaddr::InterfaceAddress& one : interfaces) {
+    if (one.network.address.text() == source)
+      return follow_address({one.network, one.name}, interfaces, states);
+  }
+  return source;
+}
+
+/// The address of a host that has cluster.hcl; "" if nothing says which interface it uses.
+Result<std::string> member_address(const AgentConfig& config,
+                                   const sockaddr::Interfaces& interfaces,
+                                   std::string_view states) {
+  if (const auto last = read_last_address(config.data_dir); last && !last->interface.empty()) {
+    const std::string address = follow_address(*last, interfaces, states);
+    if (!address.empty()) return address;
+    // A server is of use without a network, and HostGuard reports the missing address.
+    if (config.server) return last->network.address.text();
+    return fail(ErrorCode::unavailable,
+                fmt::format("this node used {} on {}, which has no such address now: wait for the "
+                            "network, or delete {} if another interface leads to the cluster",
+                            last->network.address.text(), last->interface,
+                            last_address_path(config.data_dir)));
+  }
+  const auto token = daemon::decode_join_token(config.join_token);
+  return token ? address_toward_servers(token->servers, interfaces, states) : "";
 }
 
 }  // namespace
@@ -61,6 +120,67 @@ std::string choose_ipv6(const sockaddr::Interfaces& interfaces, std::string_view
   return ranked.empty() ? "" : std::get<sockaddr::IpAddress>(std::ranges::min(ranked)).text();
 }
 
+std::string follow_address(const LastAddress& last, sockaddr::Interfaces interfaces,
+                           std::string_view states) {
+  const sockaddr::IpAddress& before = last.network.address;
+  const auto self_assigned = sockaddr::Network::parse("169.254.0.0/16");
+  std::erase_if(interfaces, [&](const sockaddr::InterfaceAddress& one) {
+    const sockaddr::IpAddress& ip = one.network.address;
+    return !one.up || ip.v6 != before.v6 || (ip != before && self_assigned->contains(ip));
+  });
+  const bool expires_soon =
+      before.v6 && (address_flags(before, states) & (IFA_F_TEMPORARY | IFA_F_DEPRECATED)) != 0;
+  sockaddr::Interfaces same_interface;
+  sockaddr::Interfaces same_network;
+  sockaddr::Interfaces both;
+  for (const sockaddr::InterfaceAddress& one : interfaces) {
+    if (one.network.address == before && !expires_soon) return before.text();
+    const bool is_in_network = last.network.contains(one.network.address);
+    if (one.name == last.interface) {
+      (is_in_network ? both : same_interface).push_back(one);
+    } else if (is_in_network) {
+      same_network.push_back(one);
+    }
+  }
+  for (const sockaddr::Interfaces* group : {&both, &same_interface, &same_network}) {
+    if (group->empty()) continue;
+    // The kernel lists an interface's primary IPv4 address first.
+    if (!before.v6) return group->front().network.address.text();
+    if (std::string address = choose_ipv6(*group, states); !address.empty()) return address;
+  }
+  return "";
+}
+
+AddressOrigin address_origin(const AgentConfig& config) {
+  if (config.advertise_addr.empty())
+    return is_wildcard(config.bind_addr) ? AddressOrigin::detected : AddressOrigin::configured;
+  std::istringstream lines(cluster_file_text(config));
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with("advertise_addr") && line.contains('"' + config.advertise_addr + '"'))
+      return AddressOrigin::cluster_file;
+  }
+  return AddressOrigin::configured;
+}
+
+std::string address_problem(AddressOrigin origin, const std::string& address) {
+  if (origin == AddressOrigin::configured || host_has_address(address)) return "";
+  if (origin == AddressOrigin::detected)
+    return address + ". Restart the node. If it has moved to another interface, set advertise_addr";
+  return address +
+         ". Delete advertise_addr from its cluster.hcl, and restart the node. Behind NAT, move "
+         "that line to another file instead";
+}
+
+bool host_has_address(const std::string& address) {
+  if (is_loopback(address)) return true;
+  // The list is empty if the process has no descriptor left.
+  const sockaddr::Interfaces interfaces = host_interfaces();
+  const auto ip = sockaddr::IpAddress::parse(address);
+  return interfaces.empty() || std::ranges::any_of(interfaces, [&](const auto& one) {
+           return one.network.address == ip;
+         });
+}
+
 Result<std::string> advertised_address(const AgentConfig& config) {
   if (!config.advertise_addr.empty()) return config.advertise_addr;
   const std::string& bind = config.bind_addr;
@@ -68,12 +188,16 @@ Result<std::string> advertised_address(const AgentConfig& config) {
   const sockaddr::Interfaces interfaces = host_interfaces();
   const bool serves_v4 = config.dual_stack || !bind.contains(':');
   const bool serves_v6 = config.dual_stack || bind.contains(':');
+  const std::string states = read_file("/proc/net/if_inet6").value_or("");
   std::string address;
-  if (serves_v4) {
+  if (!cluster_file_text(config).empty()) {
+    CONCLAVE_TRY_ASSIGN(address, member_address(config, interfaces, states));
+  }
+  if (address.empty() && serves_v4) {
     CONCLAVE_TRY_ASSIGN(address, choose_ipv4(interfaces));
   }
   if (address.empty() && serves_v6) {
-    address = choose_ipv6(interfaces, read_file("/proc/net/if_inet6").value_or(""));
+    address = choose_ipv6(interfaces, states);
   }
   if (!address.empty()) return address;
   return serves_v4 ? loopback_address() : "::1";

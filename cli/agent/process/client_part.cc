@@ -12,6 +12,7 @@
 #include "base/run/random.h"
 #include "base/run/sleep.h"
 #include "cli/agent/process/security/enrol.h"
+#include "daemon/cluster/members/dev_cluster.h"
 #include "daemon/cluster/members/history/lookout.h"
 #include "daemon/cluster/members/leases/lease_rule.h"
 #include "daemon/cluster/members/reconcile.h"
@@ -100,7 +101,7 @@ ClientPart::ClientPart(const AgentConfig& config, const Identity& identity, Clus
                          if (!link_.is_connected()) link_.look_now();
                        },
                    .connected = [this] { return link_.is_connected(); },
-                   .give_up = std::move(give_up),
+                   .give_up = give_up,
                    .contact =
                        [this] {
                          return daemon::AgentContact{link_.reaches_leader(), link_.last_contact(),
@@ -118,6 +119,7 @@ ClientPart::ClientPart(const AgentConfig& config, const Identity& identity, Clus
                 [this](std::string server, daemon::SecurityCall call) {
                   return tell(std::move(server), std::move(call));
                 }),
+      host_guard_(config_, identity, jobs, node_tls(), security_, std::move(give_up)),
       link_(jobs, rpc_client_, *this, servers_, link_options(config), Rng(random_u64())),
       listener_(
           main_, listener_limits(config), node_tls(),
@@ -140,6 +142,7 @@ ClientPart::ClientPart(const AgentConfig& config, const Identity& identity, Clus
 }
 
 Result<void> ClientPart::start() {
+  CONCLAVE_TRY(host_guard_.start(servers_.cluster_id(), servers_.recovery_epoch()));
   for (Descriptor& socket : ports_.sockets) listener_.serve(socket.release());
   CONCLAVE_TRY(security_.start(config_.against_cluster));
   if (servers_.cluster_id() != UuidBytes{})
@@ -194,7 +197,8 @@ api::RpcIdentity ClientPart::rpc_identity() const {
   self.node_id = identity_.node_id;
   self.name = config_.node_name;
   self.datacenter = config_.datacenter;
-  self.cluster_id = servers_.cluster_id();
+  if (!daemon::is_dev_cluster(servers_.cluster_id(), servers_.recovery_epoch()))
+    self.cluster_id = servers_.cluster_id();
   // The servers of every history accept an agent of epoch 0.
   self.recovery_epoch = membership_.is_adrift() ? 0 : servers_.recovery_epoch();
   return self;
@@ -208,6 +212,8 @@ Task<Result<void>> ClientPart::greet(std::string address) {
 
 Task<Result<daemon::SecurityReply>> ClientPart::tell(std::string server,
                                                      daemon::SecurityCall call) {
+  // The servers would take the problem of a copy for that of its original.
+  if (link_.is_duplicate()) call.problem.clear();
   call.more = requested_names(config_);
   return api::ask(rpc_client_, std::move(server), daemon::tell_security_rpc, call);
 }
@@ -216,6 +222,10 @@ Task<Result<agent::ServerCalls::HoldState>> ClientPart::renew(std::string addres
   const auto reply = co_await membership_.renew(address);
   if (!reply) security_.lost_server();
   if (!reply) co_return std::unexpected(reply.error());
+  if (reports_due_ > 0) {
+    --reports_due_;
+    security_.lost_server();
+  }
   security_.heard(address, reply->security);
   const Nanos period = daemon::renewal_period(reply->lease);
   rpc_client_.defer_pings(period);
@@ -237,7 +247,20 @@ bool ClientPart::has_recent_contact() const {
 }
 
 Task<Result<void>> ClientPart::present(std::string address) {
-  return membership_.present(std::move(address));
+  Result<void> done = co_await membership_.present(std::move(address));
+  if (was_admitted_ || jobs_.is_stopped()) co_return done;
+  if (done) {
+    was_admitted_ = true;
+    host_guard_.settle();
+    // A certificate names the address in the member table, which a follower may update late.
+    if (host_guard_.may_have_moved()) reports_due_ = 2;
+    // The next renewal says whether the leader waits for a full sync.
+    link_.look_now();
+  } else if (done.error().code == ErrorCode::exists &&
+             done.error().reason != Reason::node_name_taken && host_guard_.may_have_moved()) {
+    host_guard_.refuse_copy(done.error().message);
+  }
+  co_return done;
 }
 
 Task<std::vector<api::Member>> ClientPart::members() {

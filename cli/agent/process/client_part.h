@@ -23,6 +23,7 @@
 #include "base/run/metrics.h"
 #include "cli/agent/config/agent_config.h"
 #include "cli/agent/process/cluster_ports.h"
+#include "cli/agent/process/identity/host_guard.h"
 #include "cli/agent/process/options.h"
 #include "cli/agent/process/security/certificate_renewer.h"
 #include "cli/agent/process/security/tls_part.h"
@@ -86,10 +87,13 @@ class ClientPart final : public agent::Cluster, private agent::ServerCalls {
   api::RpcServer rpc_server_;
   daemon::AgentMembership membership_;
   CertificateRenewer security_;
+  HostGuard host_guard_;
   agent::Link link_;
   Listener listener_;
   Job* keyring_job_ = nullptr;  ///< nullptr without `encrypt`.
   Nanos keys_due_at_{};
+  bool was_admitted_ = false;
+  int reports_due_ = 0;  ///< So many more lease renewals are followed by a security report.
   std::vector<api::Member> seen_;  ///< The last known member table.
 };
 

@@ -5,11 +5,14 @@
 #include <utility>
 
 #include "base/net/last_refusals.h"
+#include "cli/agent/process/host_interfaces.h"
 #include "cli/agent/process/setup_guard.h"
 
 namespace conclave::cli {
 
 ProcessFacts::ProcessFacts(const AgentConfig& config, const TlsPart& tls) : tls_(tls) {
+  if (address_origin(config) == AddressOrigin::cluster_file)
+    pinned_address_ = config.advertise_addr;
   for (const std::string& path : config.config_paths) {
     std::error_code error;
     const std::filesystem::path directory = std::filesystem::canonical(path, error);
@@ -25,6 +28,8 @@ void ProcessFacts::operator()(daemon::problems::NodeFacts& facts) const {
   facts.certificates = tls_.certificates();
   facts.authorities = tls_.authorities();
   facts.own_config_dir = own_config_dir_;
+  if (!pinned_address_.empty())
+    facts.address_problem = address_problem(AddressOrigin::cluster_file, pinned_address_);
   for (LastRefusals::Entry& one : last_refusals().list(system_clock().boot_now())) {
     (one.is_incoming ? facts.refused_callers : facts.refused_calls)[one.peer] =
         std::move(one.reason);

@@ -21,6 +21,7 @@ class ProcessFacts {
  private:
   const TlsPart& tls_;
   std::string own_config_dir_;
+  std::string pinned_address_;  ///< advertise_addr, if cluster.hcl sets it.
 };
 
 }  // namespace conclave::cli

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/rpc/copies.h"
 #include "base/core/host_port.h"
 #include "base/core/text.h"
 #include "base/run/log.h"
@@ -12,6 +13,7 @@
 #include "daemon/cluster/members/dead_servers.h"
 #include "daemon/cluster/members/leader_duties.h"
 #include "daemon/cluster/members/quorum_guard.h"
+#include "daemon/cluster/members/returning_node.h"
 #include "daemon/core/replica/call_leader.h"
 #include "daemon/core/tables/check_definitions.h"
 #include "daemon/core/tables/members.h"
@@ -75,6 +77,8 @@ Task<Result<void>> LeaderDuties::admit_in_turn(JoinRequest request) {
   }
   const auto decision = judge_join(request, facts);
   if (!decision) {
+    if (!facts.twin.empty())
+      api::seen_copies().note(card.node.id, card.node.address, parts_.clock.boot_now());
     if (decision.error().code == ErrorCode::denied) {
       parts_.refused.note(card.node.node, "an operator has removed it", parts_.clock.boot_now());
     }
@@ -84,6 +88,7 @@ Task<Result<void>> LeaderDuties::admit_in_turn(JoinRequest request) {
     }
     co_return std::unexpected(decision.error());
   }
+  api::seen_copies().forget(card.node.id, card.node.address);
   if (decision->add) CONCLAVE_CO_TRY(co_await check_release(&parts_, card));
   if (!decision->remove.empty()) {
     Changes removals;
@@ -119,8 +124,11 @@ Task<Result<void>> LeaderDuties::admit_in_turn(JoinRequest request) {
   if (!was_alive) {
     log_info("server", "member joined, marking health alive: member={}", card.node.node);
   }
+  Register registration = registration_of(card);
+  if (has_stale_instances(parts_.reader.open().rows(), card.node.node))
+    registration.checks.push_back(unsynced_check(card.node.node));
   // What the catalog has against a node keeps nobody out of the cluster.
-  if (auto registered = co_await write(registration_of(card)); !registered) {
+  if (auto registered = co_await write(std::move(registration)); !registered) {
     log_warn("server", "cannot register node {}: {}", card.node.node, registered.error().message);
   }
   co_return Result<void>();

@@ -11,6 +11,7 @@
 #include "base/run/random.h"
 #include "daemon/cluster/members/bootstrap.h"
 #include "daemon/cluster/members/cluster_join.h"
+#include "daemon/cluster/members/dev_cluster.h"
 
 namespace conclave::daemon {
 namespace {
@@ -130,7 +131,8 @@ bool ClusterJoin::is_due_to_bootstrap_alone(std::span<const NodeInfo> heard) con
 
 Result<void> ClusterJoin::bootstrap_alone() {
   const NodeInfo& card = parts_.card();
-  const BootstrapProposal alone{.cluster_id = id_bytes(random_id()),
+  const UuidBytes id = parts_.options.is_dev ? as_dev_cluster(random_id()) : random_id();
+  const BootstrapProposal alone{.cluster_id = id_bytes(id),
                                 .datacenter = card.node.datacenter,
                                 .members = {{.id = card.node.id,
                                              .name = card.node.node,

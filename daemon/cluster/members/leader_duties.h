@@ -113,6 +113,7 @@ class LeaderDuties {
   bool was_restored_ = false;
   std::uint64_t followed_restore_ = 0;  ///< Its absent members were marked as failed.
   Nanos next_greeting_{};
+  std::uint64_t moved_at_ms_ = 0;  ///< Cluster time since which this server leads at a new address.
   std::set<std::string> departing_;  ///< Ids whose leave is being carried out.
   std::string blocked_;              ///< Said last about dead servers that stay.
   Repeats said_;

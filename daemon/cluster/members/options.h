@@ -55,6 +55,7 @@ struct MembershipOptions {
   bool is_rejoining = false;
   /// -dev with a join list: this server bootstraps alone if it finds no cluster to join.
   bool bootstraps_if_first = false;
+  bool is_dev = false;             ///< The data directory ends with the process (dev_cluster.h).
   api::AutopilotConfig autopilot;  ///< Of a new cluster.
   LeaseOptions leases;
   UpkeepOptions upkeep;

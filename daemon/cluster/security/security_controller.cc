@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "api/model/security_step.h"
+#include "api/rpc/copies.h"
 #include "base/core/text.h"
 #include "base/core/utc.h"
 #include "base/run/log.h"
@@ -68,6 +69,18 @@ std::string lag_of(const api::SecurityReport& report, api::SecurityStep next) {
   if (count == 0) return {};
   return fmt::format("{} of {} nodes have not reached step {}: {}{}", count, report.nodes.size(),
                      report.step, fmt::join(behind, ", "), count > behind.size() ? ", ..." : "");
+}
+
+/// Puts a node's problem into the field that its prefix names.
+void file_problem(const std::string& problem, api::NodeSecurityReport& node) {
+  for (const auto& [prefix, field] : {std::pair(sync_problem_prefix, &node.sync_problem),
+                                      std::pair(address_problem_prefix, &node.address_problem),
+                                      std::pair(copy_problem_prefix, &node.copy_address)}) {
+    if (!problem.starts_with(prefix)) continue;
+    *field = problem.substr(prefix.size());
+    return;
+  }
+  node.problem = problem;
 }
 
 }  // namespace
@@ -291,15 +304,12 @@ api::SecurityReport SecurityController::report_of(
                                  .id = member.id,
                                  .server = is_server(member),
                                  .status = std::string(api::status_text(status))};
+    node.copy_address = api::seen_copies().address_of(member.id, parts_.clock.boot_now());
     if (const auto at = statuses.find(member.id); at != statuses.end()) {
       const NodeSecurityStatus& status = at->second;
       node.step = api::step_text(status.step);
       node.version = status.version;
-      if (status.problem.starts_with(sync_problem_prefix)) {
-        node.sync_problem = status.problem.substr(sync_problem_prefix.size());
-      } else {
-        node.problem = status.problem;
-      }
+      file_problem(status.problem, node);
       if (status.certificate_ends > Nanos{}) {
         node.certificate_ends = format_utc(status.certificate_ends);
       }

@@ -48,6 +48,10 @@ struct CertificateNames {
 /// Marks a SecurityCall::problem as a catalog sync problem. A text prefix is used because 0.2.0
 /// servers would reject a new field.
 inline constexpr std::string_view sync_problem_prefix = "cannot update the catalog: ";
+/// Likewise for NodeSecurityReport::address_problem and copy_address.
+inline constexpr std::string_view address_problem_prefix =
+    "advertises an address that its host does not have: ";
+inline constexpr std::string_view copy_problem_prefix = "has a copy that was started at ";
 
 /// A node's status report and poll for updates: the request of tell_security and pass_security.
 struct SecurityCall {

@@ -99,6 +99,7 @@ struct NodeFacts {
   std::map<std::string, std::string> refused_callers = {};
   /// The configuration of a node that was set up with `-dir`, and so has no systemd unit; else "".
   std::string own_config_dir = {};
+  std::string address_problem = {};  ///< As in NodeSecurityReport.
   // Only servers have the rest.
   std::uint64_t bootstrap_expect = 0;
   std::string not_ready = {};     ///< Why the server is absent or stalled; "" = it is neither.
@@ -149,6 +150,7 @@ struct NodeFacts {
                            field(0, "RefusedCalls", &N::refused_calls),
                            field(0, "RefusedCallers", &N::refused_callers),
                            field(0, "OwnConfigDir", &N::own_config_dir),
+                           field(0, "AddressProblem", &N::address_problem),
                            field(0, "BootstrapExpect", &N::bootstrap_expect),
                            field(0, "NotReady", &N::not_ready),
                            field(0, "SignOfLife", &N::sign_of_life),

@@ -2,7 +2,7 @@
 conclave_program(NAME doctor_rules SOURCES list_rules.cc DEPS daemon_problems)
 set(path "PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/support:${CMAKE_SOURCE_DIR}/tests/e2e/verification")
 foreach(script backups_test.py datacenters_test.py nodes_test.py protocols_test.py security_test.py
-               servers_test.py workload_test.py)
+               hosts_test.py servers_test.py workload_test.py)
   string(REPLACE _test.py "" subject ${script})
   conclave_process_test(NAME advice_${subject} SCRIPT ${script} TIMEOUT 900 ENVIRONMENT "${path}")
 endforeach()

@@ -172,9 +172,8 @@ class Identities(SecuredRecovery):
     def test_copy_of_a_running_agent_changes_nothing(self):
         before = self.server.get("/v1/health/service/web")
         copy = self.copy_of_the_agent().start(wait=False)
-        self.soon(lambda: re.search(r"Failed to update.*two processes run as node", copy.log()),
-                  "the copy is not refused")
-        copy.stop()
+        self.assertEqual(copy.wait(), 1)
+        self.assertIn("two processes run as node", copy.log())
         after = self.server.get("/v1/health/service/web")
         self.assertEqual((after.index(), after.body), (before.index(), before.body))
 
@@ -183,9 +182,8 @@ class Identities(SecuredRecovery):
         copy = self.copy_of_the_agent()
         copy.arguments = ["-join-token", self.join_token()]
         copy.start(wait=False)
-        self.soon(lambda: re.search(r"Failed to update.*two processes run as node", copy.log()),
-                  "the copy is not refused")
-        copy.stop()
+        self.assertEqual(copy.wait(), 1)
+        self.assertIn("two processes run as node", copy.log())
         self.assertFalse(self.ask(self.server, "GET", "/v1/operator/security").json()["Revoked"])
         self.expect_that_dns_follows_the_check()
 

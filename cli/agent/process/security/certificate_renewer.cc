@@ -58,7 +58,7 @@ void CertificateRenewer::heard(const std::string& server, std::uint64_t number) 
   // A decision number of 0 can mean that the server has lost this node's report, after a restart or
   // an address change. The number is also 0 until the cluster's first security decision, so resend
   // the report periodically.
-  const bool has_report = stored_.number != 0 || !sync_problem_.empty() ||
+  const bool has_report = stored_.number != 0 || !node_problem().empty() ||
                           clock_.boot_now() >= rest_until_ + remind_period;
   if (number == 0 && has_report) reported_to_.reset();
   // The certificate may come from a time when a clock was ahead.
@@ -70,6 +70,12 @@ void CertificateRenewer::heard(const std::string& server, std::uint64_t number) 
 
 void CertificateRenewer::set_sync_problem(const std::string& problem) {
   sync_problem_ = problem.empty() ? "" : std::string(daemon::sync_problem_prefix) + problem;
+  reported_to_.reset();
+  job_.wake(rest_until_ - clock_.boot_now());
+}
+
+void CertificateRenewer::set_host_problem(const std::string& problem) {
+  host_problem_ = problem;
   reported_to_.reset();
   job_.wake(rest_until_ - clock_.boot_now());
 }
@@ -110,14 +116,14 @@ Task<JobResult> CertificateRenewer::renew_expired() {
 
 Task<Result<void>> CertificateRenewer::sync_with_server() {
   const std::string server = *server_;
-  const std::string sync_problem = sync_problem_;
+  const std::string problem = node_problem();
   auto call = make_call();
   auto reply = call ? co_await send_report_(server, std::move(*call))
                     : Result<daemon::SecurityReply>(std::unexpected(call.error()));
   const Nanos now = clock_.boot_now();
   // Servers of older versions do not implement this RPC.
   const bool is_old = !reply && reply.error().code == ErrorCode::not_found;
-  if ((reply || is_old) && sync_problem == sync_problem_) reported_to_ = server;
+  if ((reply || is_old) && problem == node_problem()) reported_to_ = server;
   next_report_ = now + (reply ? reply->ask_again : report_period_max);
   const bool is_behind = !reply || reply->security.number < std::max(number_, stored_.number);
   rest_until_ = now + (is_behind ? report_retry_period : report_period_min);
@@ -152,7 +158,7 @@ Result<daemon::SecurityCall> CertificateRenewer::make_call() {
                               .public_key = std::move(public_key),
                               .certificate = credentials_.certificate,
                               .version = std::string(conclave_version),
-                              .problem = problem.empty() ? sync_problem_ : problem};
+                              .problem = problem.empty() ? node_problem() : problem};
 }
 
 Result<void> CertificateRenewer::take_credentials(daemon::SecurityReply& reply) {

@@ -50,6 +50,8 @@ class CertificateRenewer {
   /// Sets why the agent cannot update the catalog ("" if it can). Reported to the server for
   /// `doctor`.
   void set_sync_problem(const std::string& problem);
+  /// Likewise for a finding of HostGuard, with its prefix. A sync problem takes precedence.
+  void set_host_problem(const std::string& problem);
 
  private:
   Task<JobResult> run();
@@ -63,6 +65,9 @@ class CertificateRenewer {
   /// Returns the certificate's remaining lifetime, or the maximum poll interval if expiry needs no
   /// handling.
   Nanos time_left() const;
+  const std::string& node_problem() const {
+    return sync_problem_.empty() ? host_problem_ : sync_problem_;
+  }
   /// Whether the current server lacks this node's report, or has a newer decision.
   bool needs_sync() const { return reported_to_ != server_ || number_ > stored_.number; }
 
@@ -80,6 +85,7 @@ class CertificateRenewer {
   std::string problem_;                               ///< Why the next step failed; "" = no error.
   std::string store_problem_;  ///< Why the last reply could not be stored; "" = it was.
   std::string sync_problem_;
+  std::string host_problem_;
   std::optional<std::string> server_;  ///< The server last heard from.
   std::uint64_t number_ = 0;           ///< Decision number reported by server_.
   std::optional<std::string> reported_to_;

@@ -20,12 +20,14 @@
 #include "cli/agent/process/client_part.h"
 #include "cli/agent/process/data_dir.h"
 #include "cli/agent/process/dns_part.h"
+#include "cli/agent/process/identity/host_guard.h"
 #include "cli/agent/process/process_facts.h"
 #include "cli/agent/process/role.h"
 #include "cli/agent/process/security/certificate_renewer.h"
 #include "cli/agent/process/server/agentless_part.h"
 #include "cli/agent/process/watches.h"
 #include "cli/offline/node_security.h"
+#include "daemon/cluster/members/returning_node.h"
 #include "daemon/cluster/security/admin_token_keeper.h"
 #include "daemon/cluster/security/certification.h"
 #include "daemon/core/request/key_quotas.h"
@@ -41,6 +43,7 @@ daemon::ReplicaOptions with_prefetching(daemon::ReplicaOptions options) {
   return options;
 }
 
+constexpr Nanos unsynced_poll_period = std::chrono::seconds(1);
 constexpr Nanos quota_recount_period = std::chrono::seconds(1);
 /// Recounting takes at most a twentieth of the main loop's time.
 constexpr int quota_rest_per_work = 20;
@@ -90,6 +93,7 @@ daemon::MembershipOptions server_membership_options(const AgentConfig& config,
   options.look_up = server_lookup(config, main);
   const bool joins = !config.start_join.empty() || !config.retry_join.empty() || options.look_up;
   options.bootstraps_if_first = config.dev && joins;
+  options.is_dev = config.data_dir.empty();
   card.bootstrap = config.bootstrap && !options.bootstraps_if_first;
   options.bootstrap_expect = card.bootstrap ? 1 : card.expect;
   options.allows_split_brain = config.allow_split_brain;
@@ -214,6 +218,7 @@ class ServerRole final : public Role {
   ClusterPorts ports_;  ///< start() hands them to the server.
   const TextList security_conflicts_;
   CertificateRenewer renewer_;
+  HostGuard host_guard_;
   const std::unique_ptr<daemon::Reader> reader_;  ///< Main's.
   Loop dns_loop_{"dns"};
   const std::unique_ptr<daemon::Reader> dns_reader_;  ///< nullptr if main reads for DNS.
@@ -241,6 +246,8 @@ ServerRole::ServerRole(RoleParts parts, std::unique_ptr<daemon::Server> server)
                [this](const std::string&, daemon::SecurityCall call) {
                  return server_->report_security(std::move(call));
                }),
+      host_guard_(parts.config, parts.identity, parts.jobs, server_->node_tls(), renewer_,
+                  parts.give_up),
       reader_(server_->core().store.make_reader()),
       dns_reader_(front_threads_ > 0 ? server_->core().store.make_thread_reader() : nullptr),
       dns_directory_(dns_reader_ ? dns_loop_ : main_, dns_loop_, parts.clock, server_->replica(),
@@ -307,6 +314,12 @@ std::shared_ptr<const daemon::ServerSettings> ServerRole::settings_of(const Agen
 void ServerRole::connect(AgentPart& agent) {
   renewer_.connect([at = &agent] { return run_on(at->loop(), at->follow_cluster()); });
   agent.on_sync_problem([this](const std::string& why) { renewer_.set_sync_problem(why); });
+  server_->membership().parts().jobs.add(
+      {.name = "sync_after_failure", .period = unsynced_poll_period, .run = [this, at = &agent] {
+         if (daemon::unsynced_since(reader_->open().rows(), node_name_) != 0)
+           at->sync_after_restore();
+         return JobResult();
+       }});
   for (const auto& front : *fronts_) {
     registries_.push_back(make_cluster_registry(front->context(), server_->heartbeats()));
     agent.add_routes(front->router(), registries_.back().get());
@@ -333,6 +346,9 @@ void ServerRole::connect(AgentPart& agent) {
 }
 
 Result<void> ServerRole::start() {
+  const daemon::NodeInfo& card = server_->membership().parts().card();
+  CONCLAVE_TRY(host_guard_.start(daemon::id_from(card.cluster_id), card.recovery_epoch));
+  host_guard_.settle();
   server_->start(std::move(ports_.sockets), std::move(ports_.wan));
   Result<void> started = renewer_.start(security_conflicts_);
   if (started) started = server_->enter_cluster();

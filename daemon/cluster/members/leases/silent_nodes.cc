@@ -1,6 +1,6 @@
 // A node may know only servers that are gone: if servers have left the cluster while it was cut off
-// or shortly before, or if a successor has replaced the cluster. The leader introduces itself to
-// such nodes for as long as the member table has them.
+// or shortly before, if a successor has replaced the cluster, or if the servers have moved. The
+// leader introduces itself to such nodes for as long as the member table has them.
 
 #include <algorithm>
 #include <chrono>
@@ -11,6 +11,7 @@
 #include "daemon/cluster/members/leader_duties.h"
 #include "daemon/core/tables/members.h"
 #include "daemon/core/tables/restore_aftermath.h"
+#include "raft/core/configuration.h"
 
 namespace conclave::daemon {
 namespace {
@@ -26,8 +27,16 @@ constexpr std::size_t greetings_at_once = 64;
 void LeaderDuties::look_for_silent_nodes() {
   if (parts_.clock.boot_now() < next_greeting_) return;
   const LastRestore last = read_last_restore(parts_.reader.open().rows());
-  const std::uint64_t successor_known_ms = last.is_successor ? last.at_ms + greeting_window_ms : 0;
+  std::uint64_t successor_known_ms = last.is_successor ? last.at_ms + greeting_window_ms : 0;
   std::uint64_t all_known_ms = successor_known_ms;
+  const raft::Server* recorded =
+      raft::find_server(parts_.options.recorded, {parts_.card().node.id});
+  if (recorded != nullptr && recorded->address != parts_.card().rpc_address) {
+    if (moved_at_ms_ == 0) moved_at_ms_ = parts_.replica.cluster_time_ms();
+    all_known_ms = std::max(all_known_ms, moved_at_ms_ + greeting_window_ms);
+    // A single server that has moved is as unknown as a successor.
+    if (parts_.options.recorded.servers.size() == 1) successor_known_ms = all_known_ms;
+  }
   for (const api::Member& server : read_servers()) {
     if (static_cast<api::MemberStatus>(server.status) != api::MemberStatus::left) continue;
     all_known_ms = std::max(all_known_ms, server.since_time_ms + greeting_window_ms);

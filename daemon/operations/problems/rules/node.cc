@@ -148,6 +148,29 @@ Cases background_job_failing(const Facts& facts) {
   return facts.lacks_leader() ? Cases{} : each_node<failing_jobs>(facts);
 }
 
+/// A server that the leader cannot reach knows only of itself.
+Cases address_lost(const Facts& facts) {
+  std::map<std::string, std::string> problems;
+  const auto note = [&](const auto& node) {
+    if (!node.address_problem.empty()) problems.emplace(node.name, node.address_problem);
+  };
+  std::ranges::for_each(facts.nodes, note);
+  if (facts.security) std::ranges::for_each(facts.security->nodes, note);
+  Cases cases;
+  for (const auto& [node, problem] : problems) cases.push_back({node, {problem}});
+  return cases;
+}
+
+/// The object is the copy's address, because the name would lead to the original.
+Cases node_copied(const Facts& facts) {
+  Cases cases;
+  if (!facts.security) return cases;
+  for (const api::NodeSecurityReport& node : facts.security->nodes) {
+    if (!node.copy_address.empty()) cases.push_back({node.copy_address, {node.name}});
+  }
+  return cases;
+}
+
 constexpr Rule node_table[] = {
     {"quota_reached", Severity::critical, Kind::cluster, quota_reached,
      "The state uses {1} and has reached its quota: writes that add data are rejected. {3}",
@@ -208,6 +231,15 @@ constexpr Rule node_table[] = {
     {"writes_slow", Severity::warning, Kind::node, each_node<writes_slow>,
      "The p99 write latency on {0} is {1} ms.",
      "Check the load on the leader's disk, then the network between the servers.", "conclave top"},
+    {"address_lost", Severity::warning, Kind::node, address_lost,
+     "{0} sends clients and nodes to an address that its host does not have: {1}.", "",
+     "systemctl restart {unit}"},
+    {"node_copied", Severity::warning, Kind::node, node_copied,
+     "In the last 15 minutes, the host at {0} was started with a copy of the data directory of "
+     "{1}, and was kept out.",
+     "Leave {1} as it is. On {0}, empty the data directory, delete cluster.hcl, and join under "
+     "another name. Both hosts are members then.",
+     "conclave members"},
     {"restart_needed", Severity::warning, Kind::node, each_node<restart_needed>,
      "A reload on {0} could not apply {1}.",
      "The node's log names the keys. Restart the node, or undo the change and reload.",

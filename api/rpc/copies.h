@@ -1,0 +1,57 @@
+#pragma once
+
+/// Processes that run on a copy of a node's data directory, as this process has seen them. Any
+/// thread.
+///
+/// A node looks for its original with a *probe*: a hello with its node ID, no cluster, and a random
+/// number of its process as the epoch. Nodes of every release answer with their identity. The
+/// number lets a node behind NAT recognise its own probe.
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <string>
+
+#include "api/rpc/identity.h"
+#include "base/core/duration.h"
+
+namespace conclave::api {
+
+class SeenCopies {
+ public:
+  /// A copy exits at once, so `doctor` must report it for longer than it runs.
+  static constexpr Nanos retention = std::chrono::minutes(15);
+  /// Copies of further nodes are not noted until the retention of these has ended.
+  static constexpr std::size_t nodes_max = 64;
+
+  SeenCopies();
+
+  RpcIdentity probe_of(const RpcIdentity& self) const;
+  /// Call it before answering a hello with this node's own ID. `now` is a time of the boot clock.
+  void note_hello(const RpcIdentity& caller, const std::string& ip, Nanos now);
+  /// How many of this process's probes have reached itself.
+  std::uint64_t echoes() const;
+
+  void note(const std::string& node_id, const std::string& ip, Nanos now);
+  /// The process at `ip` has been admitted as that node after all.
+  void forget(const std::string& node_id, const std::string& ip);
+  /// The IP address of the node's latest copy; "" if there is none.
+  std::string address_of(const std::string& node_id, Nanos now) const;
+
+ private:
+  struct Copy {
+    std::string ip;
+    Nanos at{};
+  };
+
+  const std::uint32_t number_;
+  mutable std::mutex mutex_;
+  std::uint64_t echoes_ = 0;
+  std::map<std::string, Copy> copies_;
+};
+
+/// Like the log, it is shared by all listeners of this process.
+SeenCopies& seen_copies();
+
+}  // namespace conclave::api

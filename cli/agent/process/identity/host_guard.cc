@@ -1,0 +1,158 @@
+#include "cli/agent/process/identity/host_guard.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "api/rpc/copies.h"
+#include "base/core/host_port.h"
+#include "base/net/dial.h"
+#include "base/net/last_refusals.h"
+#include "base/run/file.h"
+#include "base/run/log.h"
+#include "cli/agent/process/identity/last_address.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr Nanos copy_probe_timeout = std::chrono::seconds(2);
+constexpr Nanos host_watch_period = std::chrono::seconds(3);
+/// A host is often shut down for cloning, and may boot after its clone. An agent that has moved
+/// gives way to its original for this long. A server does not, because it has voted since.
+constexpr Nanos original_return_max = std::chrono::minutes(15);
+
+}  // namespace
+
+HostGuard::HostGuard(const AgentConfig& config, Identity identity, JobRunner& jobs, NodeTls tls,
+                     CertificateRenewer& renewer, std::function<void(const std::string&)> give_up)
+    : config_(config),
+      identity_(std::move(identity)),
+      loop_(jobs.loop()),
+      clock_(jobs.clock()),
+      tls_(std::move(tls)),
+      renewer_(renewer),
+      give_up_(std::move(give_up)),
+      mark_path_(identity_.data_dir + (config.server ? "/raft/copy" : "/agent/copy")),
+      origin_(address_origin(config)),
+      job_(jobs.add({.name = "host_guard", .period = host_watch_period, .run = [this](JobRun) {
+                       return watch();
+                     }})) {}
+
+Result<void> HostGuard::start(const UuidBytes& cluster_id, std::uint64_t epoch) {
+  if (const auto why = read_file(mark_path_)) {
+    return fail(ErrorCode::exists,
+                fmt::format("{} (detected during an earlier start: {})", *why, mark_path_));
+  }
+  self_ = {.node_id = identity_.node_id,
+           .name = config_.node_name,
+           .datacenter = config_.datacenter,
+           .cluster_id = cluster_id,
+           .recovery_epoch = static_cast<std::uint32_t>(epoch)};
+  started_at_ = clock_.boot_now();
+  if (const auto last = read_last_address(identity_.data_dir)) {
+    const bool is_same = last->network.address == sockaddr::IpAddress::parse(identity_.address);
+    last_address_ = is_same ? identity_.address : last->network.address.text();
+  }
+  std::vector<std::string> addresses;
+  if (may_have_moved() && !last_address_.empty()) {
+    log_info("agent", "This node's address was {}, and is now {}", last_address_,
+             identity_.address);
+    addresses.push_back(last_address_);
+  }
+  if (!host_has_address(identity_.address)) {
+    log_info("agent", "The advertised address {} is on no interface of this host",
+             identity_.address);
+    addresses.push_back(identity_.address);
+  }
+  if (addresses.empty()) return {};
+  Loop loop("probe");
+  Result<void> found;
+  loop.spawn("probe", probe_and_stop(&loop, std::move(addresses), &found));
+  loop.run();
+  return found ? found : fail(ErrorCode::exists, mark_as_copy(found.error().message));
+}
+
+bool HostGuard::may_have_moved() const {
+  return self_.cluster_id != UuidBytes{} && last_address_ != identity_.address;
+}
+
+void HostGuard::settle() const {
+  if (const auto written = write_last_address(identity_.data_dir, identity_.address); !written)
+    log_warn("agent", "Cannot record this node's address: {}", written.error().message);
+}
+
+void HostGuard::refuse_copy(const std::string& why) {
+  if (job_.is_stopped()) return;
+  job_.stop();
+  give_up_(mark_as_copy(why));
+}
+
+std::string HostGuard::mark_as_copy(const std::string& why) const {
+  std::string message = fmt::format(
+      "{}. This host has a copy of its disk. To make it a new node, empty {}, delete cluster.hcl "
+      "if there is one, and join under another name",
+      why, identity_.data_dir);
+  if (const auto written = write_file_atomically(mark_path_, message); !written)
+    log_error("agent", "{}", written.error().message);
+  return message;
+}
+
+Task<JobResult> HostGuard::watch() {
+  const Nanos now = clock_.boot_now();
+  const std::string lost = address_problem(origin_, identity_.address);
+  const std::string copy = api::seen_copies().address_of(identity_.node_id, now);
+  std::string problem;
+  if (!copy.empty()) problem = std::string(daemon::copy_problem_prefix) + copy;
+  if (!lost.empty()) problem = std::string(daemon::address_problem_prefix) + lost;
+  if (std::exchange(problem_, problem) != problem) {
+    if (!problem.empty()) log_warn("agent", "Node {} {}", config_.node_name, problem);
+    renewer_.set_host_problem(problem);
+  }
+  std::vector<std::string> addresses;
+  if (!lost.empty()) addresses.push_back(identity_.address);
+  if (!config_.server && may_have_moved() && !last_address_.empty() &&
+      now - started_at_ < original_return_max) {
+    addresses.push_back(last_address_);
+  }
+  if (const auto found = co_await probe(&loop_, std::move(addresses)); !found)
+    refuse_copy(found.error().message);
+  co_return JobResult();
+}
+
+Task<Result<void>> HostGuard::probe(Loop* loop, std::vector<std::string> addresses) {
+  const std::int64_t port = config_.server ? config_.ports.server : config_.ports.serf_lan;
+  if (port <= 0 || self_.cluster_id == UuidBytes{}) co_return Result<void>();
+  for (const std::string& address : addresses) {
+    const std::uint64_t echoes = api::seen_copies().echoes();
+    DialOptions options{
+        .address = join_host_port(address, port),
+        .hello = {Purpose::rpc, api::encode_rpc_identity(api::seen_copies().probe_of(self_))},
+        .timeout = copy_probe_timeout,
+        .tls = tls_};
+    const Result<Dialled> dialled = co_await dial(*loop, std::move(options));
+    // Another cluster may use that address by now. Its refusal is no problem of this node.
+    last_refusals().forget(join_host_port(address, port));
+    if (!dialled || dialled->answer.refusal) continue;
+    dialled->stream->close();
+    const auto other = api::decode_rpc_identity(dialled->answer.details);
+    if (!other || other->node_id != self_.node_id || api::seen_copies().echoes() != echoes)
+      continue;
+    // A rebuilt server keeps its node ID, and the rule for histories decides about it.
+    if (config_.server &&
+        (other->cluster_id != self_.cluster_id || other->recovery_epoch != self_.recovery_epoch))
+      continue;
+    co_return fail(
+        ErrorCode::exists,
+        fmt::format("two processes run as {} {} ({}): the one at {} is the original",
+                    config_.server ? "server" : "node", other->name, other->node_id, address));
+  }
+  co_return Result<void>();
+}
+
+Task<void> HostGuard::probe_and_stop(Loop* loop, std::vector<std::string> addresses,
+                                     Result<void>* found) {
+  *found = co_await probe(loop, std::move(addresses));
+  loop->stop();
+}
+
+}  // namespace conclave::cli
