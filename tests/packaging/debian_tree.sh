@@ -28,7 +28,7 @@ start_systemd() {  # tree [flags of systemd-nspawn]
     echo $$ >"/sys/fs/cgroup/$1/cgroup.procs"
     mount -t tmpfs none /run/systemd/nspawn
     exec systemd-nspawn --directory="$0" --private-network --boot --register=no --keep-unit \
-      --link-journal=no --console=pipe "${@:2}"' "$1" "conclave-package-$HOST" "${@:2}" \
+      --link-journal=no --console=pipe "${@:2}"' "$1" "conclave-${0##*/}-$HOST" "${@:2}" \
     &>"$SCRATCH/$HOST.log" &
   PID["$HOST"]=$!
 }
