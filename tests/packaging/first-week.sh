@@ -43,7 +43,7 @@ add_nas() {  # number
 }
 
 files_of_host5() {
-  on 5 find /etc/conclave $UNITS /run/systemd/system /var/lib/conclave /srv /home /mnt | sort
+  on 5 find /etc/conclave $UNITS /run/systemd/system /var/lib/conclave /srv /root /mnt | sort
 }
 init_refuses() {  # what text settings [flags]
   local before
@@ -60,7 +60,7 @@ setup_in_the_sandbox() {
   write 5 /etc/default/conclave-server <<<AWS_EC2_METADATA_DISABLED=true
   MODE=600 init_refuses "a file that only root can read" "own.hcl: Permission denied" ''
   init_refuses "a low port" "port 53: Permission denied" 'ports { dns = 53 }'
-  init_refuses "data in /home" "write to /home/data" 'data_dir = "/home/data"'
+  init_refuses "data in /root" "write to /root/data" 'data_dir = "/root/data"'
   init_refuses "a read-only path" "Read-only file system" 'pid_file = "/srv/pid"'
   init_refuses "root's directory" "chown conclave: /mnt/nas" '' -backup file:///mnt/nas
   init_refuses "backups in /tmp" "deletes the files" '' -backup file:///tmp/backups
