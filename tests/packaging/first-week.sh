@@ -60,8 +60,9 @@ setup_in_the_sandbox() {
   write 5 /etc/default/conclave-server <<<AWS_EC2_METADATA_DISABLED=true
   MODE=600 init_refuses "a file that only root can read" "own.hcl: Permission denied" ''
   init_refuses "a low port" "port 53: Permission denied" 'ports { dns = 53 }'
-  init_refuses "data in /root" "write to /root/data" 'data_dir = "/root/data"'
-  init_refuses "a read-only path" "Read-only file system" 'pid_file = "/srv/pid"'
+  init_refuses "a hidden data directory" "data_dir: write to /home" 'data_dir = "/home"'
+  init_refuses "a read-only path" "Read-only file system" \
+    'data_dir = "/srv/new/data" pid_file = "/srv/pid"'
   init_refuses "root's directory" "chown conclave: /mnt/nas" '' -backup file:///mnt/nas
   init_refuses "backups in /tmp" "deletes the files" '' -backup file:///tmp/backups
   write 5 /root/.aws/credentials <<<$'[default]\naws_access_key_id=a\naws_secret_access_key=b'
