@@ -13,7 +13,8 @@ from thresholds import (DEFAULT_SECONDS, STEP_SIZES, Thresholds, draw_thresholds
 TRAITS = {
     "single": "one server instead of three",
     "five": "five servers instead of three",
-    "secured": "`cluster secure` has run, and clients have narrow tokens",
+    "secured": "TLS and access control are on, and clients have narrow tokens",
+    "guide": "`cluster init` and `cluster join` have set the hosts up, not `cluster secure`",
     "encrypted": "the nodes share an `encrypt` key",
     "threads": "the servers have four front threads instead of none",
     "one-thread": "the servers have one front thread",
@@ -29,9 +30,11 @@ TRAITS = {
 }
 ALTERNATIVES = ({"single", "five"}, {"secured", "encrypted"}, {"threads", "one-thread"},
                 {"direct", "nginx", "haproxy", "remote"})
+NEEDED_TRAITS = {"guide": {"secured", "backups"}, "remote": {"federated"}}
 SEQUENCES = pathlib.Path(__file__).with_name("sequences.txt")
 
 STEPS_DRAWN = 4
+GUIDE_CHANCE = 0.6
 REPEAT_CHANCE, PAIR_CHANCE = 0.2, 0.5
 FULL_OUTAGE_CHANCE = 0.1  # An outage by itself may keep the default times.
 
@@ -81,8 +84,9 @@ class Plan:
         for group in ALTERNATIVES:
             if len(group & self.traits) > 1:
                 return f"the traits {' and '.join(sorted(group & self.traits))} exclude each other"
-        if "remote" in self.traits and "federated" not in self.traits:
-            return "the trait remote needs the trait federated"
+        for trait, needed in NEEDED_TRAITS.items():
+            if trait in self.traits and (missing := needed - self.traits):
+                return f"the trait {trait} needs the trait {min(missing)}"
         if not self.steps:
             return "there is no event"
         traits = self.traits
@@ -155,7 +159,10 @@ def draw_traits(rnd, seed):
     if "threads" in traits and seed % 2:
         traits ^= {"threads", "one-thread"}
     traits.add(rnd.choice(("single", "", "", "", "five")))
-    traits.add(rnd.choice(("", "", "secured", "secured", "secured", "encrypted")))
+    if rnd.random() < GUIDE_CHANCE:
+        traits |= {"guide", *NEEDED_TRAITS["guide"]}
+    else:
+        traits.add(rnd.choice(("", "", "", "secured", "encrypted")))
     remote = "remote" if "federated" in traits else ""
     traits.add(rnd.choice(("", "", "direct", "nginx", "haproxy", remote)))
     return frozenset(traits - {""})

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from hosts import OnHost, ip
+from hosts import OnHost, set_address
 from http_client import Answer, Body, Connection
 from node_process import NodeProcess
 from server_process import binary
@@ -56,9 +56,7 @@ class BareHost(OnHost):
 
     def renumber(self) -> None:
         """Gives the host an address that no host has had."""
-        self.ip = f"10.77.0.{next(NUMBERS)}"
-        ip("-n", self.host, "addr", "flush", "dev", "eth0")
-        ip("-n", self.host, "addr", "add", f"{self.ip}/24", "dev", "eth0")
+        self.ip = set_address(self.host, next(NUMBERS))
 
     def connect(self, token: str | None = None) -> Connection:
         """Connects to the node's HTTP port, as a program on this host does."""

@@ -43,20 +43,32 @@ def enter_own_network(keep_rights=False, skipped=77):
     os.execvpe(unshare[0], [*unshare, sys.executable, *sys.argv], {**os.environ, INSIDE: "1"})
 
 
+def add_host(number: int) -> str:
+    """Connects a new namespace to the bridge, through the link p<number>. Returns its name."""
+    namespace = f"h{number}"
+    ip("netns", "add", namespace)
+    ip("link", "add", f"p{number}", "master", BRIDGE, "up", "type", "veth", "peer", "name", "eth0",
+       "netns", namespace)
+    for device in ("eth0", "lo"):
+        ip("-n", namespace, "link", "set", device, "up")
+    return namespace
+
+
+def set_address(namespace: str, number: int) -> str:
+    """Replaces a host's IPv4 address, and returns the new one."""
+    address = f"10.77.0.{number}"
+    ip("-4", "-n", namespace, "addr", "flush", "dev", "eth0")
+    ip("-n", namespace, "addr", "add", f"{address}/24", "dev", "eth0")
+    return address
+
+
 class OnHost:
     """A mixin for members: the process runs on its own host."""
 
     def place(self, number):
-        self.host = f"h{number}"
-        self.ip = f"10.77.0.{number}"
+        self.host = add_host(number)
+        self.ip = set_address(self.host, number)
         self.plug = f"p{number}"
-        ip("netns", "add", self.host)
-        ip("link", "add", self.plug, "type", "veth", "peer", "name", "eth0", "netns", self.host)
-        ip("link", "set", self.plug, "master", BRIDGE)
-        ip("link", "set", self.plug, "up")
-        ip("-n", self.host, "addr", "add", f"{self.ip}/24", "dev", "eth0")
-        for device in ("eth0", "lo"):
-            ip("-n", self.host, "link", "set", device, "up")
 
     def remove(self):
         # It would go with its namespace, but later, and the next test uses the same names.

@@ -183,6 +183,10 @@ def new_addresses(run, rnd):
 @event("processes network")
 def all_servers_move(run, rnd):
     """All servers come back at new addresses, which the agents must look up."""
+    if "retry_join" in run.cluster.omitted_settings:
+        run.cluster.omitted_settings.remove("retry_join")
+        with killed(*run.cluster.agents):
+            pass
     with impaired(*run.cluster.agents):
         with killed(*run.cluster.servers):
             for server in run.cluster.servers:

@@ -3,6 +3,7 @@
 import re
 import time
 import uuid
+from typing import Self
 
 from checkers.checker import RECOVERY_S
 from testbed.host import Host
@@ -18,6 +19,7 @@ class Datacenter:
         self.site, self.name, self.patience = site, name, site.patience
         self.token = ""  # The management token, once the cluster is secured.
         self.size = servers
+        self.omitted_settings: set[str] = set()
         self.servers = [Host(self, f"{prefix}server-{n}", True) for n in range(servers)]
         self.agents = [Host(self, f"{prefix}agent-{n}", False) for n in range(agents)]
         self.server_list = self.servers[0].home.with_suffix(".servers")
@@ -43,7 +45,7 @@ class Datacenter:
                 autopilot={"server_stabilization_time": "1s",
                            "last_contact_threshold": f"{self.patience}s"})
         config.setdefault("ports", {})["grpc"] = 8502
-        return config
+        return {key: value for key, value in config.items() if key not in self.omitted_settings}
 
     def nodes(self):
         return self.servers + self.agents
@@ -76,6 +78,24 @@ class Datacenter:
         self.settle()
         if secured:
             self.secure()
+        return self
+
+    def set_up(self) -> Self:
+        """Starts the cluster of docs/start/cluster.md. Its hosts have no configured addresses."""
+        self.omitted_settings = {"bind_addr", "bootstrap_expect", "retry_join"}
+        first, *others = self.nodes()
+        first.set_up("init")
+        first.start()
+        self.token = (first.data_dir / "security/admin-token").read_text().strip()
+        self.settle()
+        # An event may rotate the admin token.
+        self.token = self.must("PUT", "/v1/acl/token",
+                               {"Policies": [{"Name": "global-management"}]}).json()["SecretID"]
+        _, token = self.join_flags()
+        for host in others:
+            host.set_up("join", *["-server"] * host.is_server, token=token)
+            host.start()
+        self.settle()
         return self
 
     def destroy(self):

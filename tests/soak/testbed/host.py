@@ -10,10 +10,11 @@ import time
 from signal import SIGCONT, SIGKILL, SIGSTOP, SIGTERM
 
 from clients.asking import ask
-from hosts import BRIDGE, ip
+from hosts import add_host, set_address
 from node_process import HUNG_SHUTDOWN, STOP_SIGNALS
 from testbed.disk import Disk
 from thresholds import storage_settings_of
+from violations import require
 
 CLIENT_IP = "10.77.0.254"  # The bridge's address, from which all clients connect.
 STOP_WITHIN_S = 30
@@ -53,50 +54,53 @@ class Host(Endpoint):
         self.rules = []
 
         number = next(self.site.host_numbers)
-        self.namespace = f"h{number}"
+        self.namespace = add_host(number)
         self.home = self.site.scratch / self.namespace
         self.data_dir = self.home / "data"
-        self.data_dir.mkdir(parents=True)
+        self.config_dir = self.home / "setup/config"
+        for directory in (self.data_dir, self.config_dir):
+            directory.mkdir(parents=True)
         self.log_path = self.site.out / f"{number:02}-{node}.log"
         (self.home / "hardware").write_bytes(bytes(16))
         if is_server and self.site.has_disks:
             self.disk = Disk(self.data_dir)
-        ip("netns", "add", self.namespace)
-        ip("link", "add", f"p{number}", "type", "veth", "peer", "eth0", "netns", self.namespace)
-        ip("link", "set", f"p{number}", "master", BRIDGE, "up")
-        for device in ("eth0", "lo"):
-            ip("-n", self.namespace, "link", "set", device, "up")
         self.renumber(number)
         self.site.hosts.append(self)
 
     def renumber(self, number=None):
         """Gives the stopped host an address that no host has had."""
-        self.ip = f"10.77.0.{number or next(self.site.host_numbers)}"
+        self.ip = set_address(self.namespace, number or next(self.site.host_numbers))
         self.address, self.rpc_address = f"{self.ip}:8500", f"{self.ip}:8300"
         self.etcd_address, self.zookeeper_address = f"{self.ip}:2379", f"{self.ip}:2181"
-        ip("-n", self.namespace, "addr", "flush", "dev", "eth0")
-        ip("-n", self.namespace, "addr", "add", f"{self.ip}/24", "dev", "eth0")
 
     def inside(self, *words):
         return ["nsenter", f"--net=/run/netns/{self.namespace}", *words]
 
     def write_config(self):
         own = {key: value for key, value in self.config.items() if value is not None}
-        path = self.home / "config.json"
         config = {**self.cluster_config, **own}
         if self.is_server:
             config["storage"] = config["storage"] | storage_settings_of(self.site.thresholds)
-        path.write_text(json.dumps(config))
-        return path
+        (self.config_dir / "soak.json").write_text(json.dumps(config))
+
+    def set_up(self, command: str, *flags: str, token: str = "") -> None:
+        """Runs `cluster init` or `cluster join`, which add cluster.hcl to the configuration."""
+        self.cluster_config = self.cluster.config_of(self)
+        self.write_config()
+        done = subprocess.run(
+            self.inside(self.program, "cluster", command, "-dir", self.config_dir.parent,
+                        f"-timeout={self.cluster.patience}m", *flags),
+            input=token, capture_output=True, text=True, check=False)
+        require(done.returncode == 0, "availability", f"cluster {command}: {done.stderr}")
 
     def start(self, *flags, may_exit=False):
         self.cluster_config = self.cluster.config_of(self)
-        config = self.write_config()
+        self.write_config()
         user = ["setpriv", f"--reuid={self.user}", f"--regid={self.user}", "--clear-groups"]
         command = self.inside(*(user if self.user else ()), "env",
                               f"LD_PRELOAD={self.site.faulty_hardware}",
                               f"FAULTY_HARDWARE_FILE={self.home / 'hardware'}",
-                              self.program, "agent", "-config-file", config, *flags)
+                              self.program, "agent", "-config-dir", self.config_dir, *flags)
         self.incarnation += 1
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log,

@@ -45,7 +45,10 @@ class Site:
     def new_cluster(self, prefix=""):
         """Starts a cluster that clients do not use yet."""
         size = 1 if "single" in self.traits else 5 if "five" in self.traits else 3
-        return Datacenter(self, "dc1", size, 2, prefix).start("secured" in self.traits)
+        cluster = Datacenter(self, "dc1", size, 2, prefix)
+        if "guide" in self.traits:
+            return cluster.set_up()
+        return cluster.start("secured" in self.traits)
 
     def adopt(self, cluster):
         """Sends the clients to this cluster, and sets up what a backup does not hold."""
