@@ -40,8 +40,10 @@ HostGuard::HostGuard(const AgentConfig& config, Identity identity, JobRunner& jo
 
 Result<void> HostGuard::start(const UuidBytes& cluster_id, std::uint64_t epoch) {
   if (const auto why = read_file(mark_path_)) {
+    // A server's copy lacks the original's later votes, so it must never take its place.
     return fail(ErrorCode::exists,
-                fmt::format("{} (detected during an earlier start: {})", *why, mark_path_));
+                fmt::format("{} (detected during an earlier start: {}){}", *why, mark_path_,
+                            config_.server ? "" : ". If the other host is gone, delete that file"));
   }
   self_ = {.node_id = identity_.node_id,
            .name = config_.node_name,
