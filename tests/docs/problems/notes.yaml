@@ -194,6 +194,12 @@ problems:
       when: "`cluster secure` or `cluster open` has stopped before its last step."
     catalog_sync_failing:
       when: An agent may not update its services in the catalog.
+    address_lost:
+      when: A node advertises an address that its host no longer has.
+    node_copied:
+      when: >-
+        A process was started on [a copy of a node's disk](../operate/servers.md#clone-a-host) in
+        the last 15 minutes.
     security_step_failing:
       when: A node cannot apply the cluster's security settings, or store its certificate.
     ca_rotation_unfinished:
