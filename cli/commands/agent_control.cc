@@ -43,6 +43,8 @@ const DeclaredCommand reload_command({
     .name = "reload",
     .summary = "Tell the agent to reload its configuration",
     .help = R"(
+      $ conclave reload  # as root
+
   Tells the agent to reload its configuration files, as SIGHUP does. Service and check definitions,
   the log level and similar settings take effect. A changed setting that needs a restart keeps its
   value, and is named on standard error. An invalid file changes nothing, and the command fails.
@@ -94,6 +96,8 @@ const DeclaredCommand info_command({
     .name = "info",
     .summary = "Show the agent's statistics",
     .help = R"(
+      $ conclave info  # as root on a server
+
   Prints the agent's statistics: its services and checks, the state of Raft, members and versions.
   The output is for people; scripts should read /v1/agent/metrics.)",
     .arguments = any_arguments,

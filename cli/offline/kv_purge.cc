@@ -78,8 +78,8 @@ const DeclaredCommand kv_purge_command({
   Permanently removes all values of a key from the history. The record of who changed it and when is
   kept. The current value is not affected, so delete or overwrite a secret first.
 
-      $ conclave kv delete app/password && conclave kv purge app/password
-      $ conclave kv purge -recurse secrets/)",
+      $ conclave kv delete web/password && conclave kv purge web/password
+      $ conclave kv purge -recurse web/secrets/)",
     .flags = {{"recurse", true, "treat KEY as a prefix and purge all keys under it"},
               {"delete-backups", true, "then make a backup, and delete ALL earlier ones"},
               {"yes", true, "do not ask for confirmation on a terminal"}},

@@ -229,7 +229,7 @@ const DeclaredCommand validate_command({
   stop a start on this host: addresses, ports, certificates and directories. The node may be
   running. As root, it reads files as the owner of data_dir. It does not open the stored state.
 
-      $ conclave validate -host /etc/conclave)",
+      $ conclave validate -host /etc/conclave  # as root)",
     .flags = {{"host", true,
                "also fail if it would not start here; -host=false checks only the files"},
               {"quiet", true, "print nothing if the configuration is valid"},

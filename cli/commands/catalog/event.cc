@@ -58,8 +58,8 @@ const DeclaredCommand event_command({
   -type=event`). The cluster keeps the last 256. With -node, -service and -tag only matching agents
   see it. An event is limited to 512 bytes in all: store larger data in a key.
 
-      $ conclave event -name=deploy 2.4.1
-      $ conclave event -name=restart -service=web -tag=canary)",
+      $ conclave event -name=deploy 2.4.1  # as root on a server
+      $ conclave event -name=restart -service=web -tag=canary  # as root on a server)",
     .flags = {{"name", false, "name of the event", "Event name must be specified"},
               {"node", false, "only for nodes whose name matches this regular expression [all]"},
               {"service", false,

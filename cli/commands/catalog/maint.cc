@@ -93,7 +93,7 @@ const DeclaredCommand maint_command({
   has a critical check, so queries for healthy instances leave it out, also after a restart of the
   agent. Without flags the command lists what is in maintenance, and why.
 
-      $ conclave maint -enable -reason "new disk"
+      $ conclave maint -enable -reason "new disk"  # as root
       $ conclave maint -enable -service web-1 -reason "deploying 2.4"
       $ conclave maint -disable -service web-1)",
     .flags = {{"enable", true, "enable maintenance mode"},

@@ -94,8 +94,8 @@ const DeclaredCommand debug_command({
   a leader: index.json names what could not be collected, and why. It needs agent:read, node:read
   and operator:read.
 
-      $ conclave debug -duration=30s -interval=10s
-      $ conclave debug -capture=agent -capture=raft -output=/tmp/server-1)",
+      $ conclave debug -duration=30s -interval=10s  # as root on a server
+      $ conclave debug -capture=agent -capture=raft -output=server-1  # as root on a server)",
     .flags = {{"duration", false, "how long metrics and the log are recorded [2m]"},
               {"interval", false, "time between samples of the metrics [30s]"},
               {"output", false, "path of the bundle, without .tar.gz [conclave-debug-TIME]"},

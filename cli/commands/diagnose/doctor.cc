@@ -322,8 +322,8 @@ const DeclaredCommand doctor_command({
   backups and linked datacenters. What could not be checked is a problem too.
   Exit codes: 0 no problems, 2 problems found.
 
-      $ conclave doctor
-      $ conclave doctor -format=json -http-addr=10.0.0.1:8500)",
+      $ conclave doctor  # as root
+      $ conclave doctor -format=json  # as root on a server)",
     .flags = {{"servers", true, "has no effect: all servers are always examined"},
               {"config", false, "configuration file or directory of this host [/etc/conclave]"},
               {"data-dir", false, "data directory of this host [the agent's]"},

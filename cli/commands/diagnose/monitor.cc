@@ -78,7 +78,7 @@ const DeclaredCommand monitor_command({
   Shows the agent's log as it is written, until interrupted. The level does not depend on the
   agent's own log level. If the output cannot keep up, lines are dropped, and a line says how many.
 
-      $ conclave monitor -log-level=debug)",
+      $ conclave monitor -log-level=debug  # as root)",
     .flags = {{"log-level", false,
                "lowest level to show: trace, debug, info, warn or error [info]"},
               {"log-json", true, "print one JSON object per line"}},

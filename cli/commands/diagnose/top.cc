@@ -177,8 +177,8 @@ const DeclaredCommand top_command({
   written keys and their writers, and critical checks. The screen refreshes until interrupted. Rates
   and latencies are those of the queried agent.
 
-      $ conclave top
-      $ conclave top -once -interval=10s)",
+      $ conclave top  # as root on a server
+      $ conclave top -once -interval=10s  # as root on a server)",
     .flags = {{"once", true, "print one screen and exit; the default without a terminal"},
               {"interval", false, "refresh interval [2s; with -once 1s]"}},
     .arguments = {.too_many = "Too many arguments (expected 0)"},

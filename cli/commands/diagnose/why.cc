@@ -527,7 +527,7 @@ const DeclaredCommand why_command({
 
       $ conclave why web
       $ conclave why -type=node host-7
-      $ conclave why backup/shop)",
+      $ conclave why web/backup)",
     .flags =
         {{.name = "type",
           .help = "service, node, key, lock, job, queue, etcd-key or znode [all of them]",

@@ -46,8 +46,8 @@ const DeclaredCommand kv_delete_command({
   Deletes a key, or with -recurse every key that begins with PREFIX. Deleting a key that does not
   exist is not an error.
 
-      $ conclave kv delete app/limit
-      $ conclave kv delete -recurse app/)",
+      $ conclave kv delete web/limit
+      $ conclave kv delete -recurse web/)",
     .flags = {{"cas", true, "delete only if the key's ModifyIndex equals -modify-index"},
               {"modify-index", false, "the expected ModifyIndex; for -cas"},
               {"recurse", true, "delete all keys under the prefix"}},

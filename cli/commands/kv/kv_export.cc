@@ -45,7 +45,7 @@ const DeclaredCommand kv_export_command({
   Writes all pairs below PREFIX, or all pairs, to standard output as a JSON array that `kv import`
   reads. Values are in base64, so any bytes are preserved. Locks and indexes are not exported.
 
-      $ conclave kv export config/ > config.json)",
+      $ conclave kv export web/config/ > config.json)",
     .flags = {{"at", false,
                "export as of an earlier revision, time, or relative time such as -10m"}},
     .arguments = between(0, 1, "Error! Too many arguments (expected 1, got {count})"),

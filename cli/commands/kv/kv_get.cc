@@ -66,10 +66,10 @@ const DeclaredCommand kv_get_command({
   Prints the value of a key. With -recurse it prints all pairs below a prefix as `key:value`, one
   per line; with -keys only their names, cut after the next separator like a directory listing.
 
-      $ conclave kv get app/limit
-      $ conclave kv get -detailed app/limit
-      $ conclave kv get -at=-10m app/limit
-      $ conclave kv get -keys app/)",
+      $ conclave kv get web/limit
+      $ conclave kv get -detailed web/limit
+      $ conclave kv get -at=-10m web/limit
+      $ conclave kv get -keys web/)",
     .flags = {{"at", false, "read as of an earlier revision, time, or relative time such as -10m"},
               {"base64", true, "print values in base64"},
               {"detailed", true, "also print the key's metadata"},

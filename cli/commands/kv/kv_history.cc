@@ -86,7 +86,7 @@ const DeclaredCommand kv_history_command({
   Shows the versions of a key, newest first: who wrote them, and when. This also works for deleted
   keys.
 
-      $ conclave kv history app/limit)",
+      $ conclave kv history web/limit)",
     .flags = {{"limit", false, "how many versions to show [100]"}},
     .arguments = between(1, 1, "Error! This command takes one KEY"),
     .error_prefix = "Error! ",
@@ -111,7 +111,7 @@ const DeclaredCommand kv_diff_command({
   Shows which keys below a prefix differ between two points in time. A point is a revision (4711), a
   time (2026-03-01T10:00:00Z) or a relative time (-10m).
 
-      $ conclave kv diff -from -10m app/)",
+      $ conclave kv diff -from -10m web/)",
     .flags = {{"from", false, "revision or time to compare from"},
               {"to", false, "revision or time to compare to [now]"}},
     .arguments = between(0, 1, "Error! Too many arguments"),
@@ -150,8 +150,8 @@ const DeclaredCommand kv_undo_command({
   meanwhile. See `conclave kv diff` for the format of POINT. Keys of locks and semaphores, now or
   at POINT, are skipped and listed. A key that had a TTL gets a fresh one.
 
-      $ conclave kv undo -dry-run -to -10m app/
-      $ conclave kv undo -to 4711 app/)",
+      $ conclave kv undo -dry-run -to -10m web/
+      $ conclave kv undo -to 4711 web/)",
     .flags = {{"dry-run", true, "show what would be changed"},
               {"to", false, "point in time to revert to"}},
     .arguments = between(1, 1, "Error! This command takes one PREFIX"),

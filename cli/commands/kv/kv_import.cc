@@ -69,7 +69,7 @@ const DeclaredCommand kv_import_command({
   before it stay.
 
       $ conclave kv import @config.json
-      $ conclave kv export config/ | conclave kv import -prefix copy -)",
+      $ conclave kv export web/config/ | conclave kv import -prefix web/copy -)",
     .flags = {{"prefix", false, "import the keys under this prefix"}},
     .arguments = {1, 1, "Error! Missing DATA argument",
                   "Error! Too many arguments (expected 1, got {count})"},

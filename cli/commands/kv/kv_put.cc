@@ -73,10 +73,10 @@ const DeclaredCommand kv_put_command({
   -release it acquires and releases the key's lock for a session. With -lock and -fence it writes
   only while that fair lock is held with that fencing token.
 
-      $ conclave kv put app/limit 100
-      $ conclave kv put -cas -modify-index=123 app/limit 200
-      $ conclave kv put -lock="$CONCLAVE_LOCK" -fence="$CONCLAVE_LOCK_FENCE" app/version 42
-      $ pg_dump shop | conclave kv put backup/shop -)",
+      $ conclave kv put web/limit 100
+      $ conclave kv put -cas -modify-index=123 web/limit 200
+      $ conclave kv put -lock="$CONCLAVE_LOCK" -fence="$CONCLAVE_LOCK_FENCE" web/version 42
+      $ pg_dump web | conclave kv put web/backup -)",
     .flags = {{"acquire", true, "acquire the key's lock for -session"},
               {"base64", true, "decode DATA from base64"},
               {"cas", true, "write only if the key's ModifyIndex equals -modify-index"},

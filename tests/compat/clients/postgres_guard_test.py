@@ -106,7 +106,7 @@ class PostgresGuardTest(unittest.TestCase):
         self.sql("CREATE TABLE accounts (id int PRIMARY KEY, balance int);"
                  "INSERT INTO accounts VALUES (1, 0)")
         self.sql(block("sql"))
-        former = int(self.server.request("PUT", "/v1/lock/accounts/1?ttl=1s").text())
+        former = int(self.server.request("PUT", "/v1/lock/web/accounts/1?ttl=1s").text())
         self.sql("UPDATE accounts SET balance = 1", former)
         self.run_as_printed(block("bash"))  # The script has to wait for the lock.
         self.assertEqual(self.sql("SELECT balance FROM accounts"), "7")

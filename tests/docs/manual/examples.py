@@ -60,10 +60,14 @@ class Page:
         """Returns the page text, with mismatching outputs replaced by the actual ones."""
         return EXAMPLE.sub(self._run_one, self.text)
 
+    def shell_for(self, _command):
+        """Returns the words that run an example, which is added as one more word."""
+        return ["bash", "-c"]
+
     def _run_one(self, found):
         command, printed = found["command"], found["answer"] or ""
         done = subprocess.run(
-            ["bash", "-c", CURL + self._as_in_this_run(command)], cwd=self.directory,
+            [*self.shell_for(command), CURL + self._as_in_this_run(command)], cwd=self.directory,
             env=self.environment, capture_output=True, text=True, timeout=120, check=False,
         )
         answer = self._as_on_the_page(done.stdout)
