@@ -200,6 +200,8 @@ problems:
       when: >-
         A process was started on [a copy of a node's disk](../operate/servers.md#clone-a-host) in
         the last 15 minutes.
+      0: ADDRESS
+      1: NODE
     security_step_failing:
       when: A node cannot apply the cluster's security settings, or store its certificate.
     ca_rotation_unfinished:

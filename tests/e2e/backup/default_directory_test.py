@@ -112,8 +112,8 @@ class DefaultDirectory(unittest.TestCase):
         self.first.cli("backup", "now")
         self.first.cli("kv", "delete", "password")
         for host in self.cluster.servers:
-            def holders(directory: Path = host.path(BACKUPS)) -> list[str]:
-                return holders_of("hunter2", [one for one in Directory(directory).items()
+            def holders(on: GuideHost = host) -> list[str]:
+                return holders_of("hunter2", [one for one in Directory(on.path(BACKUPS)).items()
                                               if not one[0].endswith("/writer")])
             self.assertTrue(holders())
             self.assertIn("on each of them", host.cli("kv", "purge", "-delete-backups", "password"))

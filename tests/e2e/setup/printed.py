@@ -69,7 +69,7 @@ class Shell:
         match self.filled(line).split():
             case ["export", assignment]:
                 self.variables.update([assignment.split("=", 1)])
-            case ["systemctl", "stop", _]:
+            case ["systemctl", "stop", _] | ["systemctl", "disable", "--now", *_]:
                 host.stop()
             case ["systemctl", "start" | "restart", _] | ["apt-get", "install", *_]:
                 host.restart()

@@ -5,6 +5,7 @@ import base64
 import json
 import re
 import shutil
+import subprocess
 import time
 import unittest
 from datetime import UTC, datetime
@@ -12,7 +13,7 @@ from pathlib import Path
 
 from application import ETCD_KEY, PORTS
 from bare_host import BareHost
-from hosts import enter_own_network, ip
+from hosts import enter_own_network
 from printed import DOCS
 from runbook_case import RUNBOOKS, RunbookCase, slow
 from waiting import eventually
@@ -36,6 +37,30 @@ class Coverage(unittest.TestCase):
         self.assertEqual(followed, set(RUNBOOKS) ^ set(ELSEWHERE))
         for path in ELSEWHERE.values():
             self.assertTrue((DOCS.parent / path).exists(), path)
+
+
+class Copies(RunbookCase):
+    def test_a_copy_of_the_default_backups_passes_the_drill(self) -> None:
+        self.found()
+        self.server.cli("backup", "now")
+        copy = self.server.root / "mnt/copy"
+        self.server.stop()
+        shutil.copytree(self.server.dir / "backups", copy / "conclave")
+        shutil.copy(self.server.data / "seal.key", copy)
+        self.server.start()
+        self.assertNotIn("outdated", self.follow("backups#Destinations"))
+
+    def test_a_clone_becomes_a_new_agent_beside_its_original(self) -> None:
+        self.found()
+        original, clone = self.add(), BareHost(self)
+        subprocess.run(["cp", "-a", original.dir, clone.dir], check=True)
+        node = clone.launch("agent", f"-config-dir={clone.dir}/config", f"-data-dir={clone.data}")
+        self.assertEqual(node.exit_code(), 1)
+        self.assertIn("two processes run as", node.output())
+        self.values["TOKEN"] = self.server.join_token()
+        self.follow("servers#Clone a host", on=clone)
+        for host in (original, clone):
+            self.assertRegex(self.server.cli("members"), rf"{host.host} +{host.ip}:8301 +alive")
 
 
 class Data(RunbookCase):
@@ -128,12 +153,7 @@ class Routine(RunbookCase):
         self.follow("servers#Restart a server")
         self.follow("upgrade#Upgrade a cluster", on=old)
 
-        moved.stop()
-        ip("-n", moved.host, "addr", "flush", "dev", "eth0")
-        ip("-n", moved.host, "addr", "add", "10.77.0.200/24", "dev", "eth0")
-        self.type(f"sed -i s/{moved.ip}/10.77.0.200/ /etc/conclave/cluster.hcl", moved)
-        moved.ip = "10.77.0.200"
-        moved.restart()
+        moved.renumber()
         self.follow("servers#Change a server's address", on=moved)
 
         self.values.update(TOKEN=bare_line(self.follow("servers#Replace a server", 1)),

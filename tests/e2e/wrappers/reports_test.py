@@ -53,7 +53,7 @@ class Job:
         self.errors, far_end = os.openpty() if on_terminal else os.pipe()
         os.set_blocking(self.errors, False)
         test.addCleanup(os.close, self.errors)
-        self.out = test.enterContext(tempfile.TemporaryFile())
+        self.out = test.enterContext(tempfile.TemporaryFile())  # noqa: SIM115 - The test closes it.
         words = wrapper.words.format(name, id=name.replace("/", "-")).split()
         # A task's command reads the task, so its input cannot keep it running.
         work = ["sh", "-c", "echo working; exec sleep 1h"] if "queue" in words else WORK
