@@ -194,7 +194,7 @@ def all_servers_move(run, rnd):
         run.cluster.settle()
 
 
-@event("processes network disks", unless="single")
+@event("processes network disks", unless="single", causes="node_copied")
 def copied_data(run, rnd):
     """A copy of a server's disk is started while another server is down. It is refused."""
     leader, others = roles(run, rnd)

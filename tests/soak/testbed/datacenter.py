@@ -31,6 +31,8 @@ class Datacenter:
         config = {"datacenter": self.name, "node_name": host.node, "data_dir": str(host.data_dir),
                   "bind_addr": host.ip, "client_addr": "0.0.0.0", "leave_on_terminate": False,
                   "retry_interval": "500ms", "retry_join": [f"exec=cat {self.server_list}"]}
+        if "guide" in self.site.traits:  # As in cluster.hcl, which later hosts do not have.
+            config["ui_config"] = {"enabled": True}
         if self.site.encrypt_key:
             config["encrypt"] = self.site.encrypt_key
         if host.is_server:
