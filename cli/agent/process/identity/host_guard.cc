@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <optional>
 #include <utility>
 
 #include "api/rpc/copies.h"
@@ -20,6 +21,23 @@ constexpr Nanos host_watch_period = std::chrono::seconds(3);
 /// A host is often shut down for cloning, and may boot after its clone. An agent that has moved
 /// gives way to its original for this long. A server does not, because it has voted since.
 constexpr Nanos original_return_max = std::chrono::minutes(15);
+
+/// The identity with which the node at `peer` answers a hello; nullopt if it is silent or refuses.
+Task<std::optional<api::RpcIdentity>> identity_at(Loop* loop, std::string peer,
+                                                  api::RpcIdentity hello, NodeTls tls) {
+  DialOptions options{.address = peer,
+                      .hello = {Purpose::rpc, api::encode_rpc_identity(hello)},
+                      .timeout = copy_probe_timeout,
+                      .tls = std::move(tls)};
+  const Result<Dialled> dialled = co_await dial(*loop, std::move(options));
+  // Another cluster may use that address by now. Its refusal is no problem of this node.
+  last_refusals().forget(peer);
+  if (!dialled || dialled->answer.refusal) co_return std::nullopt;
+  dialled->stream->close();
+  auto other = api::decode_rpc_identity(dialled->answer.details);
+  if (!other) co_return std::nullopt;
+  co_return std::move(*other);
+}
 
 }  // namespace
 
@@ -125,23 +143,19 @@ Task<Result<void>> HostGuard::probe(Loop* loop, std::vector<std::string> address
   const std::int64_t port = config_.server ? config_.ports.server : config_.ports.serf_lan;
   if (port <= 0 || self_.cluster_id == UuidBytes{}) co_return Result<void>();
   for (const std::string& address : addresses) {
-    const std::uint64_t echoes = api::seen_copies().echoes();
-    DialOptions options{
-        .address = join_host_port(address, port),
-        .hello = {Purpose::rpc, api::encode_rpc_identity(api::seen_copies().probe_of(self_))},
-        .timeout = copy_probe_timeout,
-        .tls = tls_};
-    const Result<Dialled> dialled = co_await dial(*loop, std::move(options));
-    // Another cluster may use that address by now. Its refusal is no problem of this node.
-    last_refusals().forget(join_host_port(address, port));
-    if (!dialled || dialled->answer.refusal) continue;
-    dialled->stream->close();
-    const auto other = api::decode_rpc_identity(dialled->answer.details);
-    if (!other || other->node_id != self_.node_id || api::seen_copies().echoes() != echoes)
-      continue;
+    const std::string peer = join_host_port(address, port);
+    // The original reports each probe as a copy, so the first hello has no number.
+    api::RpcIdentity hello = api::seen_copies().probe_of(self_);
+    hello.recovery_epoch = 0;
+    const auto other = co_await identity_at(loop, peer, std::move(hello), tls_);
+    if (!other || other->node_id != self_.node_id) continue;
     // A rebuilt server keeps its node ID, and the rule for histories decides about it.
     if (config_.server &&
         (other->cluster_id != self_.cluster_id || other->recovery_epoch != self_.recovery_epoch))
+      continue;
+    const std::uint64_t echoes = api::seen_copies().echoes();
+    const auto again = co_await identity_at(loop, peer, api::seen_copies().probe_of(self_), tls_);
+    if (!again || again->node_id != self_.node_id || api::seen_copies().echoes() != echoes)
       continue;
     co_return fail(
         ErrorCode::exists,
