@@ -27,6 +27,7 @@ constexpr Nanos turn_max = std::chrono::milliseconds(10);
 /// Does `work` with each of `items`, in as many turns as that takes; ends with the first error.
 /// Both are on the frame of the caller, who waits.
 template <class Items, class Work>
+// NOLINTNEXTLINE(cppcoreguidelines-avoid-reference-coroutine-parameters)
 Task<Result<void>> in_turns(Loop& loop, const Clock& clock, Items& items, const Work& work) {
   Nanos began = clock.boot_now();
   for (auto& item : items) {

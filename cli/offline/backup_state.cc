@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/core/printable.h"
+#include "base/core/units.h"
 #include "base/core/utc.h"
 #include "base/run/clock.h"
 #include "cli/commands/progress.h"

@@ -74,7 +74,7 @@ Result<std::string> member_address(const AgentConfig& config,
                                    const sockaddr::Interfaces& interfaces,
                                    std::string_view states) {
   if (const auto last = read_last_address(config.data_dir); last && !last->interface.empty()) {
-    const std::string address = follow_address(*last, interfaces, states);
+    std::string address = follow_address(*last, interfaces, states);
     if (!address.empty()) return address;
     // A server is of use without a network, and HostGuard reports the missing address.
     if (config.server) return last->network.address.text();
