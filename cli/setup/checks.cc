@@ -14,8 +14,9 @@ Result<void> check_settings(const AgentConfig& config, const ParsedFlags& flags,
   if (config.server != is_server) {
     return refuse(config.server ? "this host is configured as a server: add -server"
                                 : "this host is configured as an agent, with server = false. If it "
-                                  "has joined by mistake, run `conclave leave`, move its "
-                                  "cluster.hcl and its data directory aside, and join again");
+                                  "has joined by mistake, stop it, run `conclave force-leave "
+                                  "-prune NODE` on a server, move its cluster.hcl and its data "
+                                  "directory aside, and join again");
   }
   if (config.bootstrap || config.bootstrap_expect > 0) {
     return refuse(

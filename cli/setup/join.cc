@@ -60,6 +60,9 @@ Result<void> check_same_cluster(const Host& host, const daemon::JoinToken& token
                                 bool is_new_token) {
   const std::string& data = host.config().data_dir;
   CONCLAVE_TRY(load_node_security(data));
+  for (const char* mark : {"agent/copy", "raft/copy"}) {
+    if (const auto why = read_file(host.in_data(mark))) return refuse(*why);
+  }
   if (!host.has_data() && !host.is_certified() && !is_founding(host)) return {};
   CONCLAVE_TRY_ASSIGN(const auto credentials, load_node_credentials(data));
   // The token that this node joined with may name a CA that has been replaced since.

@@ -58,6 +58,9 @@ class Copies(RunbookCase):
         self.assertEqual(node.exit_code(), 1)
         self.assertIn("two processes run as", node.output())
         self.values["TOKEN"] = self.server.join_token()
+        clone.configure(f"data_dir = {json.dumps(str(clone.data))}")
+        self.assertIn("This host has a copy of its disk",
+                      clone.cli(*clone.words("join"), token=self.values["TOKEN"], code=1))
         self.follow("servers#Clone a host", on=clone)
         for host in (original, clone):
             self.assertRegex(self.server.cli("members"), rf"{host.host} +{host.ip}:8301 +alive")
