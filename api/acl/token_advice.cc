@@ -12,6 +12,8 @@ namespace conclave::api {
 namespace {
 
 constexpr std::string_view nameless_resources[] = {"acl", "etcd", "keyring", "mesh", "operator"};
+constexpr std::string_view how_to_use_a_token =
+    "Save its secret to a file, and set CONSUL_HTTP_TOKEN_FILE";
 
 /// Removes `start` from the front of `text`, and then the letters after it, which it returns.
 std::string_view take_word_after(std::string_view start, std::string_view& text) {
@@ -50,22 +52,8 @@ std::string rule_token_command(std::string_view resource, const std::string& rul
       resource, encode_hex(sha256(rule)).substr(0, 8), shell_word(rule));
 }
 
-}  // namespace
-
-bool is_app_name(std::string_view name) {
-  const auto is_alphanumeric = [](char c) { return is_letter(c) || is_digit(c); };
-  return !name.empty() && name.size() <= app_name_bytes_max && is_alphanumeric(name.front()) &&
-         !equal_ignoring_case(name, "consul") && std::ranges::all_of(name, [&](char c) {
-           return is_alphanumeric(c) || c == '-' || c == '_';
-         });
-}
-
-std::string token_advice(std::string_view command) {
-  return fmt::format("To get a suitable token, run `{}` as root on a server.", command);
-}
-
-std::string permission_advice(std::string_view resource, std::string_view level,
-                              std::string_view quoted_name) {
+std::string token_advice_for(std::string_view resource, std::string_view level,
+                             std::string_view quoted_name) {
   const std::string_view name = quoted_name.substr(1, quoted_name.size() - 2);
   const std::string_view folder = name.contains('/') ? name.substr(0, name.find('/')) : "";
   if (level == "write") {
@@ -86,11 +74,45 @@ std::string permission_advice(std::string_view resource, std::string_view level,
   return token_advice(rule_token_command(resource, rule_granting(resource, level, quoted_name)));
 }
 
+/// A sentence with a trailing space, or "". It comes first, because it grants nothing new.
+std::string_view remedy_without_token(std::string_view resource, std::string_view level,
+                                      std::string_view quoted_name) {
+  if (resource == "acl" || resource == "operator") return "Try this command as root on a server. ";
+  if (resource == "agent" || (resource == "node" && level == "write"))
+    return "Try maint, reload and monitor as root on that host, with no token set. ";
+  if (resource == "key" && !quoted_name.contains('/'))
+    return "Try a name under your application's prefix, as in APP/NAME. ";
+  return "";
+}
+
+}  // namespace
+
+bool is_app_name(std::string_view name) {
+  const auto is_alphanumeric = [](char c) { return is_letter(c) || is_digit(c); };
+  return !name.empty() && name.size() <= app_name_bytes_max && is_alphanumeric(name.front()) &&
+         !equal_ignoring_case(name, "consul") && std::ranges::all_of(name, [&](char c) {
+           return is_alphanumeric(c) || c == '-' || c == '_';
+         });
+}
+
+std::string token_advice(std::string_view command) {
+  return fmt::format("To get a suitable token, run `{}` as root on a server.", command);
+}
+
+std::string permission_advice(std::string_view resource, std::string_view level,
+                              std::string_view quoted_name) {
+  return fmt::format("{}{} {}", remedy_without_token(resource, level, quoted_name),
+                     token_advice_for(resource, level, quoted_name), how_to_use_a_token);
+}
+
 std::string denial_advice(std::string_view body) {
   if (body == "ACL not found") {
-    return "The token is unknown, deleted or expired. " +
-           token_advice("conclave acl token app NAME");
+    return fmt::format("The token is unknown, deleted or expired. {} {}",
+                       token_advice("conclave acl token app NAME"), how_to_use_a_token);
   }
+  // Consul's name for a token that the agent could not resolve.
+  if (body.contains("AccessorID 'primary-dc-down'"))
+    return "The agent reaches no server to check the token: run `conclave doctor` as root";
   constexpr std::string_view start = " lacks permission '";
   body.remove_prefix(std::min(body.find(start), body.size()));
   const std::string_view resource = take_word_after(start, body);

@@ -353,9 +353,7 @@ Error no_response(std::string_view url, const Error& cause) {
 }
 
 Error with_token_advice(Error error, std::string_view advice) {
-  if (!advice.empty())
-    error.message +=
-        fmt::format(". {} Save its secret to a file, and set CONSUL_HTTP_TOKEN_FILE", advice);
+  if (!advice.empty()) error.message += fmt::format(". {}", advice);
   return error;
 }
 

@@ -122,7 +122,10 @@ Result<void> BackupRebuild::gather_seal_keys() {
   const auto path = call_.flags.value("seal-key");
   if (!path) return {};
   if (!path_exists(*path)) return refuse("-seal-key: " + *path + " does not exist");
-  CONCLAVE_TRY_ASSIGN(const auto given, Seal::open(*path));
+  auto opened = Seal::open(*path);
+  if (!opened && opened.error().code == ErrorCode::corrupt)
+    return refuse("-seal-key: " + *path + " is not a valid key file: name a server's seal.key");
+  CONCLAVE_TRY_ASSIGN(const auto given, std::move(opened));
   CONCLAVE_TRY(seal_.adopt(given->keys()));
   if (!lacks_ca_key()) return {};
   return refuse(*path +

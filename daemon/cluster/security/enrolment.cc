@@ -27,9 +27,9 @@ constexpr std::size_t name_bytes_max = 256;
 
 /// The same error covers a wrong id, a wrong secret and an expired token.
 std::unexpected<Error> bad_join_token() {
-  return fail(
-      ErrorCode::denied,
-      "the join token is invalid or expired: run `conclave cluster join-token` on a server");
+  return fail(ErrorCode::denied,
+              "the join token is invalid or expired: run `conclave cluster join-token` on a "
+              "server, with -server if this host is to be one");
 }
 
 /// Consumes one use of the join token. Changes `security` only if there is something to write.

@@ -107,6 +107,22 @@ class Tokens(unittest.TestCase):
         write = ("kv", "put", "cart/a", "1")
         self.advised_user(User(self.agent, "old", "deleted").cli(*write, code=1)).cli(*write)
 
+    def test_a_denial_first_names_a_remedy_that_needs_no_new_token(self) -> None:
+        shop = self.cluster.application("shop")
+        for command, remedy in (("cluster join-token", "as root on a server"),
+                                ("maint -enable", "as root on that host"),
+                                ("kv put deploy 1", "APP/NAME")):
+            with self.subTest(command):
+                self.assertRegex(shop.cli(*command.split(), code=1), f"{remedy}.*To get a suitable")
+
+    def test_an_agent_without_servers_does_not_blame_the_token(self) -> None:
+        cluster = GuideCluster(self)
+        web = cluster.application("web")
+        cluster.server.stop()
+        output = web.cli("services", "register", "-name=web", code=1)
+        self.assertIn("reaches no server to check the token", output)
+        self.assertNotIn("suitable token", output)
+
     def test_a_bad_token_file_is_named_with_the_user_and_the_reason(self) -> None:
         shop = self.cluster.application("shop")
         file = self.agent.path(shop.token_file)

@@ -154,7 +154,9 @@ constexpr Rule security_table[] = {
      "restart does not help.",
      "mkdir new-ca && env -C new-ca conclave tls ca create"},
     {"catalog_sync_failing", Severity::critical, Kind::node, catalog_sync_failing,
-     "{0} cannot update the catalog, so its services may be missing or out of date there: {1}", "",
+     "{0} cannot update the catalog, so its services may be missing or out of date there: {1}",
+     "If access control blocks a service, register it again with a token from `conclave acl token "
+     "app NAME`. In a file, that is the service's setting `token`.",
      "journalctl -u {unit}"},
     {"certificate_expiring", Severity::warning, Kind::node, certificates<Expiry::soon>,
      "The certificate{2} of {0} expires in {1} and has not been renewed.",
