@@ -44,8 +44,11 @@ TEST(ProblemReport, a_command_for_one_host_names_that_host_and_its_unit) {
   Names advice;
   for (const api::Problem& problem : report.problems)
     advice.push_back(problem.remedy + " " + problem.command);
-  EXPECT_EQ(advice, (Names{"Run the command on s2. journalctl -u conclave-server",
-                           "Run the command on a1. journalctl -u conclave-agent"}));
+  const std::string remedy =
+      "If access control blocks a service, register it again with a token from `conclave acl token "
+      "app NAME`. In a file, that is the service's setting `token`. ";
+  EXPECT_EQ(advice, (Names{remedy + "Run the command on s2. journalctl -u conclave-server",
+                           remedy + "Run the command on a1. journalctl -u conclave-agent"}));
 }
 
 TEST(ProblemReport, counts_the_objects_beyond_the_limit) {
