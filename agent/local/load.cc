@@ -105,7 +105,7 @@ Result<void> LocalState::attach_file_checks(const std::string& service_id) {
 }
 
 /// Whether a file adds this check to a service that no file defines. The application that
-/// registers the service does not own the check, and cannot remove it.
+/// registers the service does not own the check, so a registration never replaces it.
 bool LocalState::is_attached(const std::string& check_id) const {
   const std::string& service_id = checks_.at(check_id).definition.service_id;
   const auto own = file_checks_.find(service_id);

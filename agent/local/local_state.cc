@@ -263,7 +263,6 @@ Result<void> LocalState::remove_service(const std::string& id) {
 Result<void> LocalState::remove_check(const std::string& id) {
   const auto check = checks_.find(id);
   if (check == checks_.end()) return unknown_check(id);
-  if (is_attached(id)) return {};
   const std::string service_id = check->second.definition.service_id;
   drop_check(id);
   tell_of(service_id);

@@ -221,8 +221,9 @@ Task<Result<void>> Registration::take_over() {
   const HealthChecks checks = found.value_or(HealthChecks());
   const bool replaces_all = !ownership_of(checks, check_id_).has_operator_maintenance;
   CONCLAVE_CO_TRY(co_await send_registration(replaces_all));
+  if (replaces_all) co_return Result<void>();
   for (const api::HealthCheck& check : checks) {
-    if (replaces_all || phase_ != Phase::serving) break;
+    if (phase_ != Phase::serving) break;
     if (check.check_id.starts_with(agent::service_maintenance_prefix)) {
       reporter_.say(
           LogLevel::warn,
@@ -232,7 +233,8 @@ Task<Result<void>> Registration::take_over() {
       CONCLAVE_CO_TRY(co_await put("/v1/agent/check/deregister/" + escape_path(check.check_id)));
     }
   }
-  co_return Result<void>();
+  // The agent then adds the checks again that its configuration files define for this instance.
+  co_return co_await send_registration(false);
 }
 
 Task<Result<void>> Registration::send_heartbeat() {

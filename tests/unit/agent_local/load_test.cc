@@ -324,7 +324,7 @@ TEST_F(LocalFiles, nothing_is_kept_without_a_data_directory) {
   EXPECT_EQ(files_in("services") + files_in("checks") + files_in("check-state"), 0u);
 }
 
-TEST_F(LocalFiles, a_check_of_a_file_exists_whenever_its_service_from_http_does) {
+TEST_F(LocalFiles, a_check_of_a_file_comes_with_each_registration_of_its_service) {
   register_web();
   api::CheckDefinition check = ttl_definition("c");
   check.service_id = "web";
@@ -335,6 +335,8 @@ TEST_F(LocalFiles, a_check_of_a_file_exists_whenever_its_service_from_http_does)
   EXPECT_TRUE(state->checks().empty());
   ASSERT_TRUE(state->register_service(service_definition("web"), Origin::api, true).has_value());
   ASSERT_TRUE(state->remove_check("c").has_value());
+  EXPECT_TRUE(state->checks().empty());
+  ASSERT_TRUE(state->register_service(service_definition("web"), Origin::api).has_value());
   EXPECT_EQ(row("c").service_name, "web");
   ASSERT_TRUE(reload({}).has_value());
   EXPECT_TRUE(state->checks().empty());
