@@ -128,6 +128,25 @@ class Hosts(unittest.TestCase):
         agent.start()
         self.assertEqual((agent.data / "node-id").read_text(), node_id)
 
+    def test_a_server_returns_after_its_clone_has_taken_writes(self) -> None:
+        for servers in (1, 3):
+            with self.subTest(servers=servers):
+                cluster = GuideCluster(self, servers=servers, agents=0)
+                original = cluster.servers[-1]
+                original.stop()
+                early = original.clone()
+                early.start()
+                await_listing(early, original.host)
+                early.cli("kv", "put", "written", "at the clone")
+                original.launch()
+                await_doctor(early, f"On {original.ip}, empty")
+                if servers == 1:
+                    await_doctor(original, "save a snapshot on both")
+                else:
+                    eventually(lambda host=original: "two processes run" in host.logs(),
+                               "the original is not refused", cluster)
+                self.assertEqual(early.cli("kv", "get", "written").strip(), "at the clone")
+
     def test_an_agent_follows_a_restarted_dev_server(self) -> None:
         server, agent = GuideHost(self), GuideHost(self)
         for restarts_agent in (True, False, True):

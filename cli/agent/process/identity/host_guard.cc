@@ -18,8 +18,9 @@ namespace {
 
 constexpr Nanos copy_probe_timeout = std::chrono::seconds(2);
 constexpr Nanos host_watch_period = std::chrono::seconds(3);
-/// A host is often shut down for cloning, and may boot after its clone. An agent that has moved
-/// gives way to its original for this long. A server does not, because it has voted since.
+/// A host is often shut down for cloning, and may boot after its clone. A node that has moved
+/// looks for its original for this long. An agent then exits. A server only reports the other
+/// process, because it may have voted and acknowledged writes since.
 constexpr Nanos original_return_max = std::chrono::minutes(15);
 
 /// The identity with which the node at `peer` answers a hello; nullopt if it is silent or refuses.
@@ -130,12 +131,16 @@ Task<JobResult> HostGuard::watch() {
   }
   std::vector<std::string> addresses;
   if (!lost.empty()) addresses.push_back(identity_.address);
-  if (!config_.server && may_have_moved() && !last_address_.empty() &&
-      now - started_at_ < original_return_max) {
-    addresses.push_back(last_address_);
-  }
-  if (const auto found = co_await probe(&loop_, std::move(addresses)); !found)
+  if (const auto found = co_await probe(&loop_, addresses); !found)
     refuse_copy(found.error().message);
+
+  const bool may_return =
+      now - started_at_ < original_return_max || (config_.server && copy == last_address_);
+  if (!may_have_moved() || last_address_.empty() || !may_return) co_return JobResult();
+  addresses = {last_address_};
+  const auto found = co_await probe(&loop_, addresses);
+  if (!found && config_.server) api::seen_copies().note(identity_.node_id, last_address_, now);
+  if (!found && !config_.server) refuse_copy(found.error().message);
   co_return JobResult();
 }
 

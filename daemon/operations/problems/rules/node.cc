@@ -235,10 +235,10 @@ constexpr Rule node_table[] = {
      "{0} sends clients and nodes to an address that its host does not have: {1}.", "",
      "systemctl restart {unit}"},
     {"node_copied", Severity::warning, Kind::node, node_copied,
-     "In the last 15 minutes, the host at {0} was started with a copy of the data directory of "
-     "{1}, and was kept out.",
+     "In the last 15 minutes, the host at {0} has run with a copy of the data directory of {1}.",
      "Leave {1} as it is. On {0}, empty the data directory, delete cluster.hcl, and join under "
-     "another name. Both hosts are members then.",
+     "another name. If {1} is the only server and both hosts run, each may have writes that the "
+     "other lacks: save a snapshot on both first.",
      "conclave members"},
     {"restart_needed", Severity::warning, Kind::node, each_node<restart_needed>,
      "A reload on {0} could not apply {1}.",
