@@ -1,4 +1,4 @@
-"""Looks for violations of Conclave's eleven guarantees, with real processes and workloads.
+"""Looks for violations of Conclave's twelve guarantees, with real processes and workloads.
 
     scripts/soak                             run one new seed
     scripts/soak --seed 7                    run the cluster, thresholds and events of seed 7

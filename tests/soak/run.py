@@ -9,6 +9,7 @@ import traceback
 from collections.abc import Callable
 
 from checkers.access import Access
+from checkers.automation import Automation
 from checkers.availability import Availability
 from checkers.convergence import Convergence
 from checkers.diagnosis import Diagnosis
@@ -52,7 +53,7 @@ class Run:
         self.diagnosis, self.convergence = Diagnosis(self), Convergence(self)
         self.checkers = (self.availability, self.durability, Readiness(self), self.access,
                          self.discovery, Isolation(self), self.exclusion, self.monotonicity,
-                         self.convergence, self.recoverability, self.diagnosis)
+                         self.convergence, self.recoverability, self.diagnosis, Automation(self))
 
     @property
     def cluster(self):

@@ -1,4 +1,4 @@
-"""The eleven guarantees, their violations, and the list of those that are expected."""
+"""The twelve guarantees, their violations, and the list of those that are expected."""
 
 import dataclasses
 import pathlib
@@ -6,7 +6,7 @@ import pathlib
 from thresholds import Thresholds, parse_thresholds
 
 GUARANTEES = ("durability", "exclusion", "monotonicity", "availability", "readiness", "discovery",
-              "isolation", "access", "recoverability", "diagnosis", "convergence")
+              "isolation", "access", "recoverability", "diagnosis", "convergence", "automation")
 # A defect of the soak itself is reported under this name. It cannot be listed as expected.
 HARNESS = "harness"
 # These subjects are expected only where an entry names them.

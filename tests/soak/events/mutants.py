@@ -203,7 +203,7 @@ def wrong_findings(run, rnd):
     server.set_hardware(0, 0)
 
 
-@mutant("plain", convergence="voters")
+@mutant("plain", convergence="voters", automation="voters")
 def voter_stays_out(run: "Run", rnd: Random) -> None:
     """A running follower has lost its vote, and does not get it back."""
     address = roles(run, rnd)[1][0].rpc_address
