@@ -41,7 +41,6 @@ VALUES = {
 # Examples that do not end by themselves, and a text that shows that they work.
 ENDLESS = {
     "conclave run": "Registered",
-    "watch -type=service": '"Service"',
     "watch -type=key|elect -follow": "has run",
     "conclave monitor": "[INFO]",
 }
@@ -67,6 +66,8 @@ class Examples(Reader):
         if texts := matching(ENDLESS, example):
             with self.running(example) as output:
                 self.await_output(output, *texts)
+        elif "watch -type=service" in example:
+            eventually(lambda: '"Service"' in self.type(example), example)
         elif "conclave rtt" in example:  # Agents measure no coordinates, so an operator sets them.
             for host in (self.agent, self.cluster.server):
                 host.request("PUT", "/v1/coordinate/update", token=self.cluster.admin_token,
