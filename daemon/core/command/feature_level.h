@@ -12,7 +12,7 @@ namespace conclave::daemon {
 inline constexpr std::uint64_t first_feature_level = 1;
 /// The highest feature level that this version supports. The server stops if a log entry requires a
 /// higher one.
-inline constexpr std::uint64_t supported_feature_level = 10;
+inline constexpr std::uint64_t supported_feature_level = 11;
 /// A write or a restore raises the level this far at most, so that an upgrade can be taken back.
 inline constexpr std::uint64_t automatic_level_max = 9;
 /// From this level on, the state may hold ACL objects and the cluster's CA.
@@ -61,5 +61,7 @@ inline constexpr std::uint64_t atomic_steps_level = 10;
 inline constexpr std::uint64_t log_identity_level = 10;
 /// From this level on, a job of `once` names the client that created it.
 inline constexpr std::uint64_t job_owner_level = 10;
+/// Release 0.6.0. docs/internals/formats.md lists what it adds.
+inline constexpr std::uint64_t release_0_6_level = 11;
 
 }  // namespace conclave::daemon

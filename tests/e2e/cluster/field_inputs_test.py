@@ -225,9 +225,9 @@ class FeatureLevel(WithFiles):
         self.assertEqual(server.put("/v1/operator/feature-level", token="").status, 403)
         self.assertIn("Level = 2\n", run("operator", "feature-level"))
         self.assertIn("feature-level -raise", run("doctor"))
-        self.assertIn("Level = 10\n", run("operator", "feature-level", "-raise"))
-        self.assertRegex(run("operator", "autopilot", "state"), "Feature Level: +10")
-        eventually(lambda: "conclave_feature_level 10" in server.get("/metrics").text())
+        self.assertIn("Level = 11\n", run("operator", "feature-level", "-raise"))
+        self.assertRegex(run("operator", "autopilot", "state"), "Feature Level: +11")
+        eventually(lambda: "conclave_feature_level 11" in server.get("/metrics").text())
 
     def start_on(self, archive):
         with tarfile.open(RELEASED / f"{archive}.tar.xz") as files:
