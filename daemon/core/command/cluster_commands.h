@@ -233,4 +233,21 @@ struct Restore {
   }
 };
 
+/// Lifts the counters above those of a retired history, and changes no data. Never lowers one.
+struct RaiseCounters {
+  static constexpr std::uint32_t record_tag = 43;
+  static constexpr CommandMetrics metrics = {};
+  static constexpr std::uint64_t feature_level() { return release_0_6_level; }
+  static constexpr SpaceClass space_class() { return SpaceClass::removal; }
+
+  std::uint64_t revision = 0;  ///< Indexes, fencing tokens and zxids are revisions.
+  std::int64_t etcd_revision = 0;
+
+  friend bool operator==(const RaiseCounters&, const RaiseCounters&) = default;
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Revision", &RaiseCounters::revision),
+                           api::field(2, "EtcdRevision", &RaiseCounters::etcd_revision)};
+  }
+};
+
 }  // namespace conclave::daemon

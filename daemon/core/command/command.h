@@ -54,7 +54,7 @@ using CommandVariant =
                  Boxed<PutTask>, TakeTask, ChangeTask, OpenConnectionLease, Boxed<BeginRun>, EndRun,
                  ForgetRuns, PurgeHistory, TrimHistory, Boxed<EtcdCommand>, Boxed<SetFederation>,
                  Boxed<ChangeMirror>, Boxed<ZkCommand>, Boxed<ChangeBackups>,
-                 Boxed<ChangeVerification>, ReportChecks>;
+                 Boxed<ChangeVerification>, ReportChecks, RaiseCounters>;
 
 /// The variant, with its copy, move, destruction and comparison compiled once: for this many
 /// alternatives they are thousands of functions.

@@ -146,6 +146,7 @@ class Changes {
   void note(const ReapLockDelays&) {}
   void note(const SetFeatureLevel&) {}
   void note(const SetCaRoot&) {}
+  void note(const RaiseCounters&) {}
   void note(const RenewLock&) {}
   void note(const OpenConnectionLease&) {}
   void note(const TrimHistory&) {}

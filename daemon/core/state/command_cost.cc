@@ -385,6 +385,7 @@ class Estimate {
   void of(const SetFeatureLevel&) { add(1); }
   void of(const SetAutopilot&) { add_fields(2); }
   void of(const SetCaRoot&) { add_fields(2); }
+  void of(const RaiseCounters&) { add_fields(3); }
   void of(const SetSecurity&) { add_fields(2); }
   void of(const SetFederation&) { add_fields(2); }
   void of(const ChangeBackups&) { add_fields(2); }

@@ -78,6 +78,7 @@ Outcome apply(const UpdateCoordinates& command, const ApplyTime& time, Rows& row
 
 /// Keeps the first root, because several servers may propose one concurrently. ca_root.cc
 Outcome apply(const SetCaRoot& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
+Outcome apply(const RaiseCounters& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
 // federation.cc
 Outcome apply(const SetFederation& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);

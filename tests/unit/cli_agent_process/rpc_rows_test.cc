@@ -109,6 +109,9 @@ std::optional<Pin> pin_of(api::RpcMethod method) {
       return Pin{ask_supported_level_rpc, 35, server};
     case RpcMethod::repeat_probe:
       return Pin{agentless::repeat_probe_rpc, 36, server};
+    case RpcMethod::ask_history:
+    case RpcMethod::retire_history:
+      break;
   }
   return std::nullopt;
 }

@@ -70,6 +70,7 @@ TEST(CommandRules, empty_commands_keep_their_level_and_class) {
       {ChangeBackups{}, 8, removal},
       {ChangeVerification{}, 8, removal},
       {ReportChecks{}, 9, health},
+      {RaiseCounters{}, 11, removal},
   });
 }
 

@@ -254,6 +254,7 @@ class Generators {
   void generate(Kind<SetFeatureLevel>) { add(SetFeatureLevel{supported_feature_level}); }
   void generate(Kind<SetAutopilot>) { add(SetAutopilot{}); }
   void generate(Kind<SetCaRoot>) { add(SetCaRoot{}); }
+  void generate(Kind<RaiseCounters>) { add(RaiseCounters{}); }
   void generate(Kind<SetSecurity>) { add(SetSecurity{}); }
   void generate(Kind<SetFederation>) { add(SetFederation{}); }
   void generate(Kind<ChangeBackups>) { add(ChangeBackups{.schedule = api::BackupSchedule{}}); }

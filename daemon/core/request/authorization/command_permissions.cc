@@ -185,6 +185,7 @@ class CommandRules {
   Result<void> check(const ReapLockDelays&) { return not_for_requesters(); }
   Result<void> check(const SetFeatureLevel&) { return not_for_requesters(); }
   Result<void> check(const SetCaRoot&) { return not_for_requesters(); }
+  Result<void> check(const RaiseCounters&) { return not_for_requesters(); }
   /// etcd and ZooKeeper run their own permission checks (CommitOptions::is_authorized).
   Result<void> check(const EtcdCommand&) { return not_for_requesters(); }
   Result<void> check(const ZkCommand&) { return not_for_requesters(); }
