@@ -27,7 +27,7 @@ struct StoreOptions {
   std::uint64_t map_bytes = 64ull << 30;
   std::uint32_t readers_max = 1024;
   // The memtable is flushed at the first of these limits, and a checkpoint follows.
-  std::uint64_t memtable_bytes = 64 << 20;
+  std::uint64_t memtable_bytes = 64 << 20;  ///< Its memory, or the size of its log entries.
   /// Rows that batches have read or written, which a start would do again.
   std::uint64_t replay_rows = 1 << 20;
   /// The change of Usage::data_bytes, which is only an estimate until the flush.
@@ -111,6 +111,9 @@ class WriteBatch {
  public:
   virtual ~WriteBatch() = default;
   virtual Rows& rows() = 0;
+  /// Counts a log entry of this batch. The log keeps it until the next checkpoint, and a start
+  /// loads it, even if it changes no row.
+  virtual void count_entry(std::uint64_t /*bytes*/) {}
   /// Commits rows and applied position together, so that every snapshot opened from now on shows
   /// them. A failure ends the process.
   virtual void commit(AppliedPosition applied) = 0;
@@ -131,7 +134,8 @@ class Store {
   /// At most one batch at a time. Nothing may follow one that was not committed. It blocks while
   /// is_full().
   virtual std::unique_ptr<WriteBatch> begin() = 0;
-  /// Whether the memtable has reached its limit before the previous one was flushed.
+  /// Whether the memtable has reached its limit before the previous one was flushed. On a nearly
+  /// full disk, that one's checkpoint must be complete too.
   virtual bool is_full() const { return false; }
   /// Called on main when that may be over.
   virtual void on_room(std::function<void()> /*resume*/) {}
