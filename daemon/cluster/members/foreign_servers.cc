@@ -65,14 +65,23 @@ ForeignServers::ForeignServers(MembershipParts& parts,
 
 void ForeignServers::note_caller(const std::string& peer, std::string_view details) {
   const auto caller = api::decode_rpc_identity(details);
-  if (!caller || !caller->is_server) return;
+  if (!caller || !caller->is_server || caller->node_id == parts_.card().node.id) return;
   const auto refusal = api::judge(*caller, identity_of(parts_.card()));
   const std::string host = host_of(peer);
-  if (!refusal || (callers_.size() >= callers_max && !callers_.contains(host))) return;
+  if (!refusal) return forget(peer);
+  if (callers_.size() >= callers_max && !callers_.contains(host)) return;
   const Caller first{.server = {.address = host, .reason = {}, .since = parts_.clock.wall_now()}};
   Caller& known = callers_.try_emplace(host, first).first->second;
   known.server.reason = printable(refusal->sentence);
   known.last_call = parts_.clock.boot_now();
+  update_gauge();
+}
+
+/// If that host has another server that is foreign, the next probe or call finds it again.
+void ForeignServers::forget(const std::string& address) {
+  const std::string host = host_of(address);
+  callers_.erase(host);
+  std::erase_if(listed_, [&](const auto& entry) { return host_of(entry.first) == host; });
   update_gauge();
 }
 

@@ -37,6 +37,8 @@ class ForeignServers {
   /// Records the caller of an RPC connection if it is a foreign server. `peer`: "ip:port";
   /// `details`: those of its hello.
   void note_caller(const std::string& peer, std::string_view details);
+  /// The server at that address ("ip:port") no longer runs a separate cluster.
+  void forget(const std::string& address);
   /// Sorted by address. A caller is omitted if the join list has a foreign server on its host.
   std::vector<ForeignServer> list() const;
 

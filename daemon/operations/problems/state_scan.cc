@@ -52,6 +52,7 @@ void scan_members(const ReadRows& rows, StateFacts& facts) {
       if (is_removed_as_dead(member)) facts.dead_servers.push_back(member);
       return true;
     }
+    if (status == api::MemberStatus::alive) facts.live_hosts.insert(member.address);
     const auto role = member.tags.find("role");
     if (role != member.tags.end() && role->second == "consul") {
       facts.servers.push_back(member);

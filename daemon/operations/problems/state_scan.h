@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -66,9 +67,10 @@ struct StateFacts {
   std::uint64_t feature_level = 0;  ///< 0 = the state was not scanned.
   std::uint64_t agents = 0;
   std::uint64_t services = 0;
-  std::vector<api::Member> servers = {};              ///< Those that have not left.
-  std::vector<api::Member> dead_servers = {};         ///< Autopilot has removed them.
-  std::vector<std::string> failed_nodes = {};         ///< Those that are no servers.
+  std::vector<api::Member> servers = {};       ///< Those that have not left.
+  std::vector<api::Member> dead_servers = {};  ///< Autopilot has removed them.
+  std::set<std::string> live_hosts = {};       ///< The IP addresses of members that are alive.
+  std::vector<std::string> failed_nodes = {};  ///< Those that are no servers.
   std::vector<std::string> nodes_without_agent = {};  ///< Their serfHealth is passing nevertheless.
   std::vector<FailingCheck> node_checks = {};  ///< One for each node; no serfHealth or maintenance.
   std::vector<FailingService> failing_services = {};

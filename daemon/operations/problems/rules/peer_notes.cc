@@ -5,6 +5,7 @@
 
 #include <chrono>
 
+#include "base/core/host_port.h"
 #include "daemon/operations/problems/rules/rule.h"
 
 namespace conclave::daemon::problems {
@@ -24,11 +25,19 @@ std::vector<std::string> peer_notes(const Facts& facts) {
           fmt::format("Servers: {} has just joined, and does not vote yet.", server.name));
     }
   }
+  // A refusal has ended once its peer is a live member, or this agent has found a server.
+  const auto is_member = [&](const std::string& host) {
+    // The nodes of one machine all call from the same loopback address.
+    return !is_loopback(host) && facts.state.live_hosts.contains(host);
+  };
+  const bool has_server = !facts.is_server && !facts.cut_off;
   for (const NodeFacts& node : facts.nodes) {
     for (const auto& [peer, reason] : node.refused_calls) {
+      if (has_server || is_member(split_host_port(peer).value_or(HostPort{}).host)) continue;
       notes.push_back(fmt::format("Refusal: {} called {}: {}", node.name, peer, reason));
     }
     for (const auto& [peer, reason] : node.refused_callers) {
+      if (is_member(peer)) continue;
       notes.push_back(fmt::format("Refusal: {} called {}: {}", peer, node.name, reason));
     }
   }
