@@ -19,12 +19,14 @@ struct Remembered {
   std::string cluster_id;
   std::uint64_t recovery_epoch = 0;
   std::vector<std::string> servers;
+  std::uint64_t restored_at = 0;
 
   static constexpr auto fields() {
     using R = Remembered;
     return api::FieldTable{api::field(0, "ClusterID", &R::cluster_id),
                            api::field(0, "RecoveryEpoch", &R::recovery_epoch),
-                           api::field(0, "Servers", &R::servers)};
+                           api::field(0, "Servers", &R::servers),
+                           api::field(0, "RestoredAt", &R::restored_at)};
   }
 };
 
@@ -53,6 +55,7 @@ Result<void> ServerList::load() {
   }
   cluster_id_ = *cluster;
   recovery_epoch_ = static_cast<std::uint32_t>(remembered->recovery_epoch);
+  restored_at_ = remembered->restored_at;
   addresses_ = std::move(remembered->servers);
   std::ranges::sort(addresses_);
   return {};
@@ -70,9 +73,15 @@ void ServerList::learn(const std::vector<std::string>& addresses, bool all) {
 void ServerList::met(const UuidBytes& cluster_id, std::uint32_t recovery_epoch) {
   if (cluster_id == UuidBytes{}) return;
   if (cluster_id == cluster_id_ && recovery_epoch == recovery_epoch_) return;
+  if (cluster_id != cluster_id_) restored_at_ = 0;
   cluster_id_ = cluster_id;
   recovery_epoch_ = recovery_epoch;
   save();
+}
+
+void ServerList::note_restore(std::uint64_t revision) {
+  const std::uint64_t highest = std::max({restored_at_, revision, std::uint64_t{1}});
+  if (std::exchange(restored_at_, highest) != highest) save();
 }
 
 std::vector<std::string> ServerList::shuffled(const std::string& last, Rng& rng) const {
@@ -87,7 +96,8 @@ void ServerList::save() {
   if (path_.empty()) return;
   const Remembered remembered{.cluster_id = format_uuid(cluster_id_),
                               .recovery_epoch = recovery_epoch_,
-                              .servers = addresses_};
+                              .servers = addresses_,
+                              .restored_at = restored_at_};
   const auto written = write_file_atomically(path_, api::to_json(remembered) + "\n");
   if (!written) log_warn("agent", "cannot save the server list: {}", written.error().message);
 }

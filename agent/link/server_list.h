@@ -26,10 +26,14 @@ class ServerList {
   void learn(const std::vector<std::string>& addresses, bool all);
   /// The agent follows that history from now on.
   void met(const UuidBytes& cluster_id, std::uint32_t recovery_epoch);
+  /// Keeps the highest revision at which a history of this cluster was restored, and at least 1.
+  void note_restore(std::uint64_t revision);
 
   const std::vector<std::string>& addresses() const { return addresses_; }
   const UuidBytes& cluster_id() const { return cluster_id_; }
   std::uint32_t recovery_epoch() const { return recovery_epoch_; }
+  /// 0 = no server has told it yet.
+  std::uint64_t restored_at() const { return restored_at_; }
 
   /// All of them in random order, `last` at the end.
   std::vector<std::string> shuffled(const std::string& last, Rng& rng) const;
@@ -43,6 +47,7 @@ class ServerList {
   std::vector<std::string> addresses_;  ///< Sorted.
   UuidBytes cluster_id_{};              ///< Zeros: none met yet.
   std::uint32_t recovery_epoch_ = 0;
+  std::uint64_t restored_at_ = 0;
 };
 
 }  // namespace conclave::agent

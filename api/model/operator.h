@@ -273,4 +273,21 @@ struct KeyringKey {
   static constexpr auto fields() { return FieldTable{field(0, "Key", &KeyringKey::key)}; }
 };
 
+/// The response of /v1/operator/retire-history.
+struct RetirementReport {
+  /// Each list has RPC addresses.
+  std::vector<std::string> kept = {};
+  std::vector<std::string> retired = {};  ///< Includes the servers that had stopped before.
+  std::vector<std::string> silent = {};   ///< The retired history names them, and they may run.
+  bool was_running = false;               ///< A server of the retired history had not stopped.
+  bool raises_counters = false;
+
+  static constexpr auto fields() {
+    using R = RetirementReport;
+    return FieldTable{field(0, "Kept", &R::kept), field(0, "Retired", &R::retired),
+                      field(0, "Silent", &R::silent), field(0, "WasRunning", &R::was_running),
+                      field(0, "RaisesCounters", &R::raises_counters)};
+  }
+};
+
 }  // namespace conclave::api

@@ -269,6 +269,8 @@ inline constexpr RouteRow rows[] = {
     {put, "/v1/operator/backup", control, acl_write, unfenced, extension, leader},
     {del, "/v1/operator/backup", control, acl_write, unfenced, extension, leader},
     {post, "/v1/operator/backup/snapshot", control, acl_write, unfenced, extension, leader},
+    {get, "/v1/operator/retire-history", control, acl_write, unrelayed, strict, leader},
+    {post, "/v1/operator/retire-history", control, acl_write, unfenced, strict, leader},
     {post, "/v1/operator/confirm-recovery", control, acl_write, unfenced, extension, leader},
     {get, "/v1/operator/verification", control, operator_read, unrelayed, extension},
     {put, "/v1/operator/verification", control, operator_write, unfenced, extension},

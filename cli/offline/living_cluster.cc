@@ -18,7 +18,6 @@
 #include "base/net/tls/certificates.h"
 #include "cli/commands/cluster/snapshot_restore.h"
 #include "cli/commands/polling.h"
-#include "cli/offline/cluster_rows.h"
 #include "cli/offline/staged_files.h"
 #include "daemon/cluster/members/history/lookout.h"
 #include "raft/wal/recovery.h"
@@ -167,8 +166,11 @@ Result<daemon::HistoryNote> check_cluster_is_gone(const Invocation& call,
                              .is_forced = allows_split_brain(call.flags)};
 }
 
-Result<void> stage_history_note(const std::string& data_dir, const daemon::HistoryNote& note) {
-  return daemon::write_history_note(staging_path(data_dir) + "/raft", note);
+Result<void> stage_history_note(const std::string& data_dir, const daemon::HistoryNote& note,
+                                const daemon::HistoryFork& fork) {
+  const std::string directory = staging_path(data_dir) + "/raft";
+  CONCLAVE_TRY(daemon::write_history_note(directory, note));
+  return daemon::write_history_fork(directory, fork);
 }
 
 Result<void> check_same_history(const std::string& data_dir, const std::string& datacenter,
@@ -205,21 +207,12 @@ Result<void> check_destination_is_free(const Invocation& call, const std::string
                << printable(clusters.error().message) << "\n";
     return {};
   }
-  for (ClusterBackups& backups : *clusters) {
+  for (const ClusterBackups& backups : *clusters) {
     if (backups.datacenter != datacenter) continue;
-    FormerCluster former{.id = backups.id,
-                         .datacenter = datacenter,
-                         .epoch = end_of_backups(backups.inventory).position.epoch,
-                         .backups = &backups};
-    if (const auto saved = saved_cluster_at(call.terminal, backups, std::nullopt))
-      former.servers = daemon::former_servers(saved->rows);
-    CONCLAVE_TRY(in_context(destination + " has backups of " + datacenter,
-                            refuse_if_living(call, former,
-                                             "Join it with `conclave cluster join -server`, or "
-                                             "choose another -backup or -datacenter")));
     call.err << fmt::format(
         "Warning: this founds an EMPTY cluster. To get {} back instead, run `conclave operator "
-        "rebuild -from {} -cluster {}`.\n",
+        "rebuild -from {} -cluster {}`. If it still runs, `conclave cluster join -server` joins "
+        "it.\n",
         backups.title(), shell_word(destination), backups.id);
     if (must_ask(call) && !has_typed(call.terminal, "empty")) return refuse("Nothing was changed.");
   }

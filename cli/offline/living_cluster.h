@@ -43,14 +43,15 @@ Nanos backup_watch_time(Nanos age, Nanos ship_interval, bool are_servers_stopped
 Result<daemon::HistoryNote> check_cluster_is_gone(const Invocation& call,
                                                   const FormerCluster& former);
 /// Call it after begin_staging().
-Result<void> stage_history_note(const std::string& data_dir, const daemon::HistoryNote& note);
+Result<void> stage_history_note(const std::string& data_dir, const daemon::HistoryNote& note,
+                                const daemon::HistoryFork& fork);
 
 /// Fails if the cluster at `servers` was rebuilt without this stopped server, and would refuse it.
 Result<void> check_same_history(const std::string& data_dir, const std::string& datacenter,
                                 const std::vector<std::string>& servers);
 
-/// Checks each cluster of this datacenter that has backups in `destination`, and warns of those
-/// that are gone, because the operator may have meant to rebuild them.
+/// Warns of each cluster of this datacenter that has backups in `destination`, because the operator
+/// may have meant to join or to rebuild it. On a terminal it asks for confirmation.
 Result<void> check_destination_is_free(const Invocation& call, const std::string& destination,
                                        const std::string& datacenter);
 

@@ -176,7 +176,9 @@ Result<void> Survivor::build(const Succession& succession, Surroundings around,
   if (around.secrets) CONCLAVE_TRY(adopt_seal_keys(*around.secrets, *seal));
   if (around.newer) take_security_of(*around.newer, state.snapshot.rows(), basis);
   CONCLAVE_TRY_ASSIGN(findings_.notes, settle_lineage(succession, findings_.node_id, *seal, basis));
-  if (around.note) CONCLAVE_TRY(stage_history_note(data_dir_, *around.note));
+  const daemon::HistoryFork fork{findings_.recovery_epoch, findings_.last_index.value,
+                                 findings_.last_term.value};
+  if (around.note) CONCLAVE_TRY(stage_history_note(data_dir_, *around.note, fork));
   std::unique_ptr<daemon::RowSource> rows =
       std::make_unique<daemon::StateRows>(std::move(state.snapshot));
   if (around.newer) rows = with_access(std::move(rows), *around.newer);

@@ -70,7 +70,7 @@ Result<void> BackupRebuild::read_snapshot_file() {
     return refuse(
         "this snapshot does not name its cluster: give -cluster with the ClusterID in an agent's "
         "agent/servers");
-  epoch_ = saved.meta.recovery_epoch;
+  epoch_ = state_epoch_ = saved.meta.recovery_epoch;
   CONCLAVE_TRY_ASSIGN(state_, SavedCluster::read(std::move(saved.file)));
   report_.source =
       fmt::format("{}, a snapshot of cluster {} ({})", flags.text("snapshot"),
@@ -95,6 +95,7 @@ Result<void> BackupRebuild::read_moment() {
   report_.source = source_of(backups, built);
   cluster_id_ = backups.id;
   moment_ = built.time;
+  state_epoch_ = built.epoch;
   CONCLAVE_TRY_ASSIGN(state_, SavedCluster::read(std::move(built.file)));
   backups_.emplace(std::move(backups));
   return {};
@@ -225,7 +226,8 @@ Result<std::vector<std::string>> BackupRebuild::write(const NewServer& server) {
   const StagedLog log =
       first_log(cluster_id_, epoch_, reader.header(), succession_.lineage, node_id);
   CONCLAVE_TRY(begin_staging(data_dir));
-  if (note_) CONCLAVE_TRY(stage_history_note(data_dir, *note_));
+  const daemon::HistoryFork fork{.epoch = state_epoch_, .index = log.base.index.value};
+  if (note_) CONCLAVE_TRY(stage_history_note(data_dir, *note_, fork));
   CONCLAVE_TRY(stage_files(
       data_dir, with_access(std::make_unique<daemon::SnapshotReader>(std::move(reader)), access_),
       std::move(basis), log, progress));

@@ -51,6 +51,7 @@ class BackupRebuild {
   SavedCluster state_;
   std::optional<Nanos> moment_;
   std::string cluster_id_;
+  std::uint64_t state_epoch_ = 0;
   std::uint64_t epoch_ = 0;  ///< The highest that is known.
   std::optional<ClusterBackups> backups_;
   std::optional<daemon::backup::ClusterSecrets> secrets_;

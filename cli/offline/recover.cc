@@ -34,7 +34,7 @@ void print_members(std::ostream& out, const Survivor::Findings& found) {
     const bool self = server.id.value == found.node_id;
     out << line("Member", fmt::format("{} ({}){}{}", server.id.value, server.address,
                                       server.suffrage == raft::Suffrage::voter ? "" : ", non-voter",
-                                      self ? ", this server" : ", will be refused from now on"));
+                                      self ? ", this server" : ", left out"));
   }
 }
 
@@ -207,6 +207,10 @@ Result<void> rebuild_from_survivor(const Invocation& call, const std::string& da
     Survivor::Surroundings around;
     if (succession.lineage != Lineage::copy) {
       CONCLAVE_TRY_ASSIGN(around, look_around(call, data_dir, found));
+      if (found.configuration.servers.size() > 1) {
+        call.out << "This does not stop the other servers. If a majority of them runs, `conclave "
+                    "doctor` reports two histories once it reaches them.\n";
+      }
     }
     if (!call.flags.is_on("yes") && !has_typed(call.terminal, word))
       return refuse("Nothing was changed.");

@@ -48,7 +48,9 @@ void Server::add_node_facts(problems::NodeFacts& facts) {
   for (const ForeignServer& foreign : membership_.foreign_servers())
     facts.foreign_servers[foreign.address] = foreign.reason;
   for (const ForeignServer& rival : membership_.history().rivals())
-    facts.foreign_servers[rival.address] = rival.reason;
+    facts.other_histories[rival.address] = rival.reason;
+  for (const ForeignServer& former : membership_.history().refusing_servers())
+    facts.foreign_servers[former.address] = former.reason;
   facts.sign_of_life = membership_.history().obstacle();
   for (const auto& subsystem : subsystems_) subsystem->add_node_facts(facts);
 }

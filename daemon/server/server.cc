@@ -161,7 +161,21 @@ Server::Server(ServerOptions options, JobRunner& jobs, Files files)
                    .give_up = options_.give_up,
                    .send_hello = std::bind_front(&Server::send_hello, this),
                    .look_at = std::bind_front(&Server::look_at, this),
-                   .look_in_backups = std::bind_front(&Server::look_in_backups, this)}),
+                   .look_in_backups = std::bind_front(&Server::look_in_backups, this),
+                   .send_retirement =
+                       [this](std::string address, RetireRequest request) {
+                         return send_retirement(&main_, std::move(address), asker(),
+                                                std::move(request));
+                       },
+                   .last_write = [this]() -> std::optional<LastWrite> {
+                     if (!consensus_) return std::nullopt;
+                     return write_finder_.find(consensus_->host().node(), log_identity_);
+                   },
+                   .stop_replication =
+                       [this] {
+                         replica_.stop();
+                         if (consensus_) consensus_->stop();
+                       }}),
       cluster_security_(membership_.parts(), rpc_server_),
       snapshot_service_(
           main_, *snapshots_, *store_, replica_, [this] { return raft_.configuration(); },
@@ -288,7 +302,7 @@ void Server::reconfigure(ReloadableOptions options) {
 }
 
 Task<void> Server::hand_over() {
-  if (!raft_.is_leader()) co_return;
+  if (!raft_.is_leader() || membership_.history().holds_back()) co_return;
   log_info("server", "transferring leadership before shutdown");
   const Nanos deadline = clock_.boot_now() + hand_over_max;
   while (raft_.is_leader() && clock_.boot_now() < deadline) {

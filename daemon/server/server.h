@@ -30,6 +30,7 @@
 #include "base/run/seal.h"
 #include "daemon/cluster/federation/federation.h"
 #include "daemon/cluster/members/feature_demand.h"
+#include "daemon/cluster/members/history/lookout.h"
 #include "daemon/cluster/members/membership.h"
 #include "daemon/cluster/security/keyring_changes.h"
 #include "daemon/cluster/security/server_security.h"
@@ -47,6 +48,7 @@
 #include "daemon/server/gauges.h"
 #include "daemon/server/options.h"
 #include "daemon/server/subsystems.h"
+#include "daemon/server/write_finder.h"
 #include "daemon/services/agentless/check_leader.h"
 #include "daemon/services/agentless/heartbeats.h"
 #include "raft/wal/wal.h"
@@ -140,6 +142,7 @@ class Server final : public agent::Cluster {
   api::RpcIdentity rpc_identity() const;
   Task<Result<HelloAnswer>> send_hello(std::string address);
   // signs_of_life.cc
+  Asker asker() const;
   Task<std::vector<Sighting>> look_at(std::vector<std::string> addresses);
   Task<std::vector<Sighting>> look_in_backups(HistoryNote note);
   // facts.cc
@@ -193,6 +196,7 @@ class Server final : public agent::Cluster {
   const ServerCore core_;
   Subsystems subsystems_;
   std::unique_ptr<Consensus> consensus_;
+  WriteFinder write_finder_{main_, options_.data_dir + "/raft/wal"};
   Federation federation_;
   Listener listener_;
   Listener wan_listener_;

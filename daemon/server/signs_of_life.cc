@@ -78,7 +78,7 @@ Result<Sightings> search_backups(const BackupSearch& search) {
 
 }  // namespace
 
-Task<Sightings> Server::look_at(std::vector<std::string> addresses) {
+Asker Server::asker() const {
   Asker asker{.datacenter = options_.datacenter,
               .node_id = options_.node_id,
               .name = options_.node_name,
@@ -87,7 +87,11 @@ Task<Sightings> Server::look_at(std::vector<std::string> addresses) {
   if (!core_.cluster_id().empty()) asker.address = options_.rpc_address;
   // Until a rebuilt server leads, its certificate has the name of its host.
   asker.name = options_.certified_name().value_or(asker.name);
-  return daemon::look_at(&main_, std::move(addresses), std::move(asker));
+  return asker;
+}
+
+Task<Sightings> Server::look_at(std::vector<std::string> addresses) {
+  return daemon::look_at(&main_, std::move(addresses), asker());
 }
 
 Task<Sightings> Server::look_in_backups(HistoryNote note) {

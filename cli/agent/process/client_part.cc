@@ -92,7 +92,13 @@ ClientPart::ClientPart(const AgentConfig& config, const Identity& identity, Clus
           [this](const api::RpcIdentity& other) { membership_.met(other); }, node_tls(),
           jobs.metrics()),
       rpc_server_(
-          main_, {}, [this] { return rpc_identity(); },
+          main_, {},
+          [this] {
+            api::RpcIdentity self = rpc_identity();
+            // Every history may call an agent of epoch 0. An operator may have kept an earlier one.
+            if (!link_.reaches_leader()) self.recovery_epoch = 0;
+            return self;
+          },
           [this](const api::RpcIdentity& other) { membership_.met(other); }, jobs.metrics()),
       membership_(jobs, rpc_client_, rpc_server_, membership_options(config, identity, main_),
                   {.learnt =
@@ -114,7 +120,8 @@ ClientPart::ClientPart(const AgentConfig& config, const Identity& identity, Clus
                          return daemon::look_at(&main_, {address},
                                                 {config_.datacenter, identity_.node_id,
                                                  config_.node_name, node_tls()});
-                       }}),
+                       },
+                   .restored_at = [this] { return servers_.restored_at(); }}),
       security_(jobs, tls, identity, config.node_name,
                 [this](std::string server, daemon::SecurityCall call) {
                   return tell(std::move(server), std::move(call));
@@ -146,7 +153,7 @@ Result<void> ClientPart::start() {
   for (Descriptor& socket : ports_.sockets) listener_.serve(socket.release());
   CONCLAVE_TRY(security_.start(config_.against_cluster));
   if (servers_.cluster_id() != UuidBytes{})
-    membership_.remember(servers_.recovery_epoch(), servers_.addresses());
+    membership_.remember(servers_.cluster_id(), servers_.recovery_epoch());
   CONCLAVE_TRY(membership_.start());
   jobs_.start();
   return {};
@@ -199,8 +206,7 @@ api::RpcIdentity ClientPart::rpc_identity() const {
   self.datacenter = config_.datacenter;
   if (!daemon::is_dev_cluster(servers_.cluster_id(), servers_.recovery_epoch()))
     self.cluster_id = servers_.cluster_id();
-  // The servers of every history accept an agent of epoch 0.
-  self.recovery_epoch = membership_.is_adrift() ? 0 : servers_.recovery_epoch();
+  self.recovery_epoch = servers_.recovery_epoch();
   return self;
 }
 
@@ -222,6 +228,7 @@ Task<Result<agent::ServerCalls::HoldState>> ClientPart::renew(std::string addres
   const auto reply = co_await membership_.renew(address);
   if (!reply) security_.lost_server();
   if (!reply) co_return std::unexpected(reply.error());
+  servers_.note_restore(reply->restored_at);
   if (reports_due_ > 0) {
     --reports_due_;
     security_.lost_server();

@@ -42,13 +42,7 @@ AgentMembership::AgentMembership(JobRunner& jobs, api::Rpc& rpc, api::RpcHandler
              [this](const api::RpcPeer&, const Introduction& said) { return on_introduce(said); });
 }
 
-void AgentMembership::remember(std::uint64_t epoch, std::vector<std::string> servers) {
-  epoch_ = epoch;
-  own_servers_ = std::move(servers);
-}
-
 Result<void> AgentMembership::start() {
-  takeover_.join(clock_.boot_now());
   CONCLAVE_TRY_ASSIGN(start_join_.addresses, parsed(options_.start_join));
   CONCLAVE_TRY_ASSIGN(retry_join_.addresses, parsed(options_.retry_join));
   if (!start_join_.addresses.empty())
@@ -74,21 +68,18 @@ void AgentMembership::met(const api::RpcIdentity& other) {
   if (!other.is_server || other.cluster_id == UuidBytes{}) return;
   const std::uint64_t epoch = other.recovery_epoch;
   if (epoch != epoch_.value_or(epoch)) knows_other_history_ = true;
-  if (!is_earlier(epoch) && may_follow(epoch)) return follow(other.cluster_id, epoch);
+  if (follows_unasked(epoch)) return follow(other.cluster_id, epoch);
   jobs_.loop().spawn("greeting", check_own_server());
 }
 
-bool AgentMembership::is_earlier(std::uint64_t epoch) const {
-  return recoveries_in(epoch) < recoveries_in(epoch_.value_or(0));
-}
-
-bool AgentMembership::is_adrift() const {
-  return takeover_.is_adrift(callbacks_.contact(), clock_.boot_now());
+/// Any other history must first show its counters to look_for_successor().
+bool AgentMembership::follows_unasked(std::uint64_t epoch) {
+  const std::uint64_t own = epoch_.value_or(epoch);
+  return epoch == own || (recoveries_in(epoch) > recoveries_in(own) && may_follow(epoch));
 }
 
 bool AgentMembership::may_follow(std::uint64_t epoch) {
   if (epoch == epoch_.value_or(epoch)) return true;
-  if (is_earlier(epoch)) return is_adrift();
   const Nanos now = clock_.boot_now();
   if (takeover_.is_permitted(epoch, callbacks_.contact(), now)) return true;
   if (callbacks_.contact().has_tried && said_.is_new("takeover", now))
@@ -97,42 +88,52 @@ bool AgentMembership::may_follow(std::uint64_t epoch) {
 }
 
 void AgentMembership::follow(const UuidBytes& cluster_id, std::uint64_t epoch) {
-  if (std::exchange(epoch_, epoch) != epoch) {
-    former_servers_ = std::exchange(own_servers_, {});
-    takeover_.join(clock_.boot_now());
-  }
+  remember(cluster_id, epoch);
   options_.card.cluster_id = id_bytes(cluster_id);
   options_.card.recovery_epoch = epoch;
   callbacks_.follows(cluster_id, static_cast<std::uint32_t>(epoch));
 }
 
-/// The agent returns to an earlier history only if that has a leader.
 Result<void> AgentMembership::choose_history(const Introduction& said, bool is_in_use) {
   const std::uint64_t epoch = said.card.recovery_epoch;
   if (!said.card.server || !said.card.is_initialised() || epoch == epoch_.value_or(epoch))
     return {};
   // note() refuses another cluster.
   if (options_.card.is_initialised() && options_.card.cluster_id != said.card.cluster_id) return {};
-  const bool is_remnant = is_earlier(epoch) && said.leader_address.empty();
-  if (!is_in_use && (is_remnant || !may_follow(epoch)))
+  if (!is_in_use && !follows_unasked(epoch)) {
+    jobs_.loop().spawn("greeting", look_for_successor(said.card.rpc_address));
     return fail(ErrorCode::conflict, said.card.node.node + " is in another history of the cluster");
+  }
   follow(id_from(said.card.cluster_id), epoch);
   return {};
 }
 
-/// Finds out whether the agent's history has given way.
-Task<void> AgentMembership::check_lost_server(std::string address) {
+/// Asks that address, and the servers that it names, for a history that has replaced the agent's.
+Task<void> AgentMembership::look_for_successor(std::string address) {
   if (!callbacks_.look_at || jobs_.is_stopped() || callbacks_.contact().works) co_return;
-  if (!is_adrift() && std::ranges::count(own_servers_, address) > 0) {
-    const std::vector<Sighting> sightings = co_await callbacks_.look_at(address);
-    if (jobs_.is_stopped()) co_return;
-    for (const Sighting& one : sightings) {
-      if (one.history.stage == ClusterHistory::Stage::abandoned && one.history.epoch == epoch_)
-        takeover_.release(clock_.boot_now());
+  if (asked_.size() >= Introduction::servers_max || !asked_.insert(address).second) co_return;
+  const std::vector<Sighting> sightings = co_await callbacks_.look_at(address);
+  if (jobs_.is_stopped()) co_return;
+  asked_.erase(address);
+  for (const Sighting& one : sightings) {
+    const ClusterHistory& server = one.history;
+    if (one.kind != Sighting::Kind::server || !epoch_ ||
+        server.cluster_id != format_uuid(cluster_id_))
+      continue;
+    if (server.epoch == *epoch_ && server.stage == ClusterHistory::Stage::abandoned)
+      takeover_.release(clock_.boot_now());
+    if (server.epoch == *epoch_ || !server.has_leader) continue;
+    if (is_step_forward(server, *epoch_, callbacks_.restored_at())) {
+      if (!may_follow(server.epoch)) continue;
+      follow(cluster_id_, server.epoch);
+      callbacks_.learnt(one.named, true);
+    } else if (said_.is_new("earlier history", clock_.boot_now())) {
+      log_warn("agent",
+               "{} serves an earlier history, to which this agent does not return. To keep that "
+               "history, run `conclave operator retire-history` there",
+               server.address);
     }
   }
-  if (!former_servers_.empty() && is_adrift())
-    callbacks_.learnt(std::exchange(former_servers_, {}), false);
 }
 
 /// The server in use may itself have been recovered between two renewals.
@@ -233,7 +234,6 @@ Result<void> AgentMembership::note(const Introduction& said) {
   if (servers.size() > Introduction::servers_max) servers.resize(Introduction::servers_max);
   if (servers.empty()) return {};
   servers_ = servers;
-  if (said.card.server) own_servers_ = servers;
   callbacks_.learnt(servers_, said.card.server);
   return {};
 }
@@ -242,11 +242,11 @@ Task<Result<Introduction>> AgentMembership::greet(std::string address) {
   Introduction own = own_introduction();
   // The connection to a server that was turned down stays open, so no further hello leads to met().
   // That server answers only an agent that names no other history.
-  if (knows_other_history_ || is_adrift()) own.card.cluster_id = {};
+  if (knows_other_history_) own.card.cluster_id = {};
   auto said = co_await api::ask(rpc_, address, introduce_rpc, own);
   if (!said) {
     if (knows_other_history_ || epoch_.value_or(0) > 0)
-      jobs_.loop().spawn("greeting", check_lost_server(address));
+      jobs_.loop().spawn("greeting", look_for_successor(address));
     co_return fail(address, said.error());
   }
   CONCLAVE_CO_TRY(choose_history(*said, address == callbacks_.server()));

@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -47,6 +48,8 @@ struct AgentMembershipCallbacks {
       [](const UuidBytes&, std::uint32_t) {};
   /// Makes an inquiry (history/lookout.h). May be empty.
   std::function<Task<std::vector<Sighting>>(const std::string& address)> look_at = {};
+  /// See is_step_forward().
+  std::function<std::uint64_t()> restored_at = [] { return std::uint64_t{0}; };
 };
 
 class AgentMembership {
@@ -55,15 +58,16 @@ class AgentMembership {
                   AgentMembershipOptions options, AgentMembershipCallbacks callbacks);
 
   /// Before start(): the history that the agent followed in its last run.
-  void remember(std::uint64_t epoch, std::vector<std::string> servers);
+  void remember(const UuidBytes& cluster_id, std::uint64_t epoch) {
+    cluster_id_ = cluster_id;
+    epoch_ = epoch;
+  }
   /// Errors are start-up errors: join lists that cannot be read.
   Result<void> start();
-  /// Follows that node's history if it is a server and may_follow() it.
+  /// Follows that node's history if it is a server of a later rebuild, and may_follow() it.
   void met(const api::RpcIdentity& other);
   /// False if a server of that epoch would take this agent away from a working leader.
   bool may_follow(std::uint64_t epoch);
-  /// See Takeover::is_adrift().
-  bool is_adrift() const;
 
   // --- of one server, whose address is given
   /// Who are you, whom do you know.
@@ -98,9 +102,9 @@ class AgentMembership {
   Task<JobResult> run_list(JoinList* list, bool once);
   Result<Introduction> on_introduce(const Introduction& said);
   void follow(const UuidBytes& cluster_id, std::uint64_t epoch);
-  bool is_earlier(std::uint64_t epoch) const;
+  bool follows_unasked(std::uint64_t epoch);
   Result<void> choose_history(const Introduction& said, bool is_in_use);
-  Task<void> check_lost_server(std::string address);
+  Task<void> look_for_successor(std::string address);
   Task<void> check_own_server();
   Introduction own_introduction() const;
   Result<void> note(const Introduction& said);
@@ -113,9 +117,9 @@ class AgentMembership {
   JoinList start_join_;
   JoinList retry_join_;
   Takeover takeover_;
-  std::optional<std::uint64_t> epoch_;       ///< Of the history that the agent follows.
-  std::vector<std::string> own_servers_;     ///< Of that history.
-  std::vector<std::string> former_servers_;  ///< Of the one that it followed before.
+  UuidBytes cluster_id_{};
+  std::optional<std::uint64_t> epoch_;  ///< Of the history that the agent follows.
+  std::set<std::string> asked_;         ///< The addresses with an inquiry under way.
   bool knows_other_history_ = false;
   Repeats said_;
   std::vector<std::string> servers_;  ///< Learnt last; Introduction::servers_max.

@@ -67,8 +67,17 @@ Membership::Membership(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers& handler
   });
   api::serve(handlers, renew_node_rpc,
              [this](const api::RpcPeer& peer, const LeaseRenewal& renewal) {
-               return passing_.on_renew(peer, renewal);
+               Result<LeaseReply> reply = passing_.on_renew(peer, renewal);
+               if (reply && reply->passed_on) history().note_served_agent();
+               return reply;
              });
+  api::serve(handlers, ask_history_rpc,
+             [this](const api::RpcPeer&, api::NoRequest) { return history().evidence(); });
+  api::serve(handlers, retire_history_rpc,
+             [this](const api::RpcPeer&, const RetireRequest& request) {
+               return history().on_retire(request);
+             });
+  history().on_stopped([this](const std::string& address) { foreign_.forget(address); });
   api::serve(handlers, pass_leases_rpc,
              [this](const api::RpcPeer&, const LeasePass& pass) { return passing_.on_pass(pass); });
   api::serve(handlers, list_members_rpc,

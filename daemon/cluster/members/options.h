@@ -96,9 +96,15 @@ struct MembershipCallbacks {
   std::function<void(const std::string& sentence)> give_up;
   /// Opens an RPC connection, closes it again, and returns the answer to this server's hello.
   std::function<Task<Result<HelloAnswer>>(std::string address)> send_hello = nullptr;
-  /// These find signs of a living cluster. Both are set, or neither.
+  /// HistoryGuard needs the rest. All are set, or none.
   std::function<Task<std::vector<Sighting>>(std::vector<std::string> addresses)> look_at = nullptr;
   std::function<Task<std::vector<Sighting>>(HistoryNote note)> look_in_backups = nullptr;
+  std::function<Task<Result<HistoryEvidence>>(std::string address, RetireRequest request)>
+      send_retirement = nullptr;
+  /// nullopt while the log is being searched.
+  std::function<std::optional<LastWrite>()> last_write = nullptr;
+  /// From now on this server acknowledges no write, to a client or to a leader.
+  std::function<void()> stop_replication = nullptr;
 };
 
 }  // namespace conclave::daemon

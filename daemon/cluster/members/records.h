@@ -15,7 +15,6 @@
 #include "api/rpc/call.h"
 #include "base/core/duration.h"
 #include "base/core/uuid.h"
-#include "daemon/cluster/members/history/uptime.h"
 
 namespace conclave::daemon {
 
@@ -58,7 +57,7 @@ struct NodeInfo {
 struct HistoryReport {
   std::uint64_t stage = 0;
   std::uint64_t voters = 0;
-  Uptime uptime = {};
+  api::Bytes uptime = {};  ///< Release 0.5.0 sends it, and never gives way to a server without it.
 
   static constexpr auto fields() {
     using api::field;

@@ -104,6 +104,7 @@ struct NodeFacts {
   std::uint64_t bootstrap_expect = 0;
   std::string not_ready = {};     ///< Why the server is absent or stalled; "" = it is neither.
   std::string sign_of_life = {};  ///< HistoryGuard::obstacle().
+  std::map<std::string, std::string> other_histories = {};  ///< By the address of the leader.
   std::map<std::string, std::string> foreign_servers = {};  ///< The reason, by address.
   std::map<std::string, std::string> refused_nodes = {};    ///< The reason, by name.
   std::map<std::string, std::string> settings = {};  ///< Those that all servers should share.
@@ -154,6 +155,7 @@ struct NodeFacts {
                            field(0, "BootstrapExpect", &N::bootstrap_expect),
                            field(0, "NotReady", &N::not_ready),
                            field(0, "SignOfLife", &N::sign_of_life),
+                           field(0, "OtherHistories", &N::other_histories),
                            field(0, "ForeignServers", &N::foreign_servers),
                            field(0, "RefusedNodes", &N::refused_nodes),
                            field(0, "Settings", &N::settings),

@@ -128,6 +128,8 @@ constexpr Endpoint server_endpoints[] = {
     {{get, "/v1/operator/raft/configuration"}, servers::configuration},
     {{del, "/v1/operator/raft/peer"}, servers::remove_peer},
     {{post, "/v1/operator/raft/transfer-leader"}, servers::transfer_leader},
+    {{get, "/v1/operator/retire-history"}, servers::retire_history},
+    {{post, "/v1/operator/retire-history"}, servers::retire_history},
     {{get, "/v1/operator/configuration"}, servers::settings},
     {{get, "/v1/operator/autopilot/configuration"}, autopilot::read_configuration},
     {{put, "/v1/operator/autopilot/configuration"}, autopilot::write_configuration},

@@ -22,6 +22,7 @@
 #include "api/model/kv.h"
 #include "api/model/lock.h"
 #include "api/model/once.h"
+#include "api/model/operator.h"
 #include "api/model/prepared_query.h"
 #include "api/model/problem.h"
 #include "api/model/queue.h"
@@ -131,6 +132,7 @@ std::string all_schemas() {
   schemas.add<AgentServiceHealth>("AgentServiceHealth");
   schemas.add<AutopilotConfig>("AutopilotConfiguration");
   schemas.add<BackupReport>("BackupReport");
+  schemas.add<RetirementReport>("RetirementReport");
   schemas.add<BackupSchedule>("BackupSchedule");
   schemas.add<CheckDefinition>("CheckDefinition");
   schemas.add<CheckUpdate>("CheckUpdate");

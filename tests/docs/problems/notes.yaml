@@ -32,10 +32,14 @@ problems:
       when: The answering server has neither bootstrapped nor joined a cluster.
     agent_cut_off:
       when: The answering agent reaches no server.
+    two_histories:
+      when: The cluster was rebuilt, and both the rebuilt and another history have a leader.
+      more: >-
+        [Retire one](../operate/joining.md#two-histories). A history that is unused stops by itself.
     foreign_server:
       when: >-
-        A server's join list leads to a server of another cluster, or a cluster runs beside its
-        successor. A lock can have one holder in each.
+        A server's join list leads to a server of another cluster, or a server from before a
+        rebuild still calls. A lock can have one holder in each.
       more: >-
         Usually each host was first started with `bootstrap_expect = 1`. Keep the cluster that has
         your data.

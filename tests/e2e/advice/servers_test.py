@@ -97,6 +97,23 @@ class Servers(AdviceCase):
         eventually(self.node.known_leader, "it does not join", self.site)
         self.ends("cluster_exists")
 
+    @follows("two_histories")
+    def test_a_server_was_rebuilt_beside_its_original(self) -> None:
+        original = self.start()
+        original.stop()
+        self.node = self.site.add("rebuilt")
+        shutil.copytree(original.data_dir, self.node.data_dir, dirs_exist_ok=True)
+        self.shell(f"conclave operator rebuild -yes -data-dir {self.node.data_dir}")
+        for server in (original, self.node):
+            server.start(wait=False)
+            eventually(lambda server=server: server.put("/v1/kv/a", "1").status == 200)
+            server.stop()
+        for server in (original, self.node):
+            server.start(wait=False)
+        self.answer = "retire"
+        self.assertIn("Retired.", self.follow("two_histories"))
+        self.ends("two_histories")
+
     @full_run
     @follows("foreign_server", "too_few_servers")
     def test_a_server_that_founded_its_own_cluster(self) -> None:

@@ -55,8 +55,12 @@ class Rebuild(unittest.TestCase):
     def check_nothing_begins_beside_the_original(self) -> None:
         self.assertIn("still lives", rebuild(self.fresh, self.source, code=1))
         self.assertIn("leads the original", rebuild(self.fresh, self.source, self.key, code=1))
-        init = self.fresh.words("init", "-datacenter=east", f"-backup={self.first.dir}/backups")
-        self.assertIn("still lives", self.fresh.cli(*init, code=1))
+        neighbour = BareHost(self)
+        init = neighbour.words("init", "-datacenter=east", f"-backup={self.first.dir}/shared")
+        (self.first.dir / "shared").mkdir()
+        subprocess.run(["cp", "-a", f"{self.first.dir}/backups/.", self.first.dir / "shared"],
+                       check=False)  # The server may rename a file meanwhile.
+        self.assertIn("Warning: this founds an EMPTY cluster", neighbour.cli(*init))
         for complaint, *flags in (("no server's data",), ("is empty", "-from="),
                                   ("needs -from", "-at=-1m"),
                                   ("sets a host up", self.source, "-drill"),

@@ -6,6 +6,7 @@
 #include "api/rpc/cluster_keyring.h"
 #include "api/rpc/forwarded.h"
 #include "daemon/cluster/federation/links.h"
+#include "daemon/cluster/members/history/evidence.h"
 #include "daemon/cluster/members/records.h"
 #include "daemon/cluster/members/seal_exchange.h"
 #include "daemon/cluster/security/security_records.h"
@@ -110,8 +111,9 @@ std::optional<Pin> pin_of(api::RpcMethod method) {
     case RpcMethod::repeat_probe:
       return Pin{agentless::repeat_probe_rpc, 36, server};
     case RpcMethod::ask_history:
+      return Pin{ask_history_rpc, 37, any_node};
     case RpcMethod::retire_history:
-      break;
+      return Pin{retire_history_rpc, 38, server};
   }
   return std::nullopt;
 }

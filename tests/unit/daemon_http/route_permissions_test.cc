@@ -196,6 +196,8 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
       {get_it, "/v1/operator/backup", "/v1/operator/backup", "--   "},
       {put_it, "/v1/operator/backup", "/v1/operator/backup", "---- ", "{}"},
       {delete_it, "/v1/operator/backup", "/v1/operator/backup", "---- "},
+      {get_it, "/v1/operator/retire-history", "/v1/operator/retire-history", "---- "},
+      {post_it, "/v1/operator/retire-history", "/v1/operator/retire-history", "---- "},
       {post_it, "/v1/operator/confirm-recovery", "/v1/operator/confirm-recovery", "---- "},
       {get_it, "/v1/internal/restore-part/:", "/v1/internal/restore-part/kv", "---- "},
       {put_it, "/v1/internal/restore-part/:", "/v1/internal/restore-part/kv", "---- "},

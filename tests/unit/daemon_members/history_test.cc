@@ -3,14 +3,16 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include <bit>
 #include <filesystem>
 #include <vector>
 
 #include "base/core/epoch.h"
 #include "base/run/file.h"
 #include "base/run/random.h"
+#include "daemon/cluster/members/history/client_writes.h"
+#include "daemon/cluster/members/history/meeting.h"
 #include "daemon/cluster/members/history/note.h"
+#include "daemon/cluster/members/history/retirement.h"
 #include "daemon/cluster/members/history/rule.h"
 #include "daemon/cluster/members/history/takeover.h"
 
@@ -34,17 +36,11 @@ Sighting server(std::uint64_t epoch, ClusterHistory::Stage stage, std::string ad
               .cluster_id = "id", .epoch = epoch, .stage = stage, .address = address, .voters = 3}};
 }
 
-Sighting leader(std::uint64_t epoch, std::uint64_t voters, Nanos served,
-                std::string address = "b") {
+Sighting leader(std::uint64_t epoch, std::uint64_t voters, std::string address = "b") {
   Sighting one = server(epoch, begun, std::move(address));
   one.history.voters = voters;
   one.history.has_leader = one.history.is_leader = true;
-  one.history.uptime.add({1000h - served, 1000h});
   return one;
-}
-
-bool ends(const Sighting& self, const Sighting& other) {
-  return !judge_running_history(self.history, std::vector{other}).may_serve();
 }
 
 TEST(Epoch, each_recovery_sorts_after_the_last_as_a_number_and_in_names) {
@@ -60,9 +56,9 @@ TEST(Epoch, each_recovery_sorts_after_the_last_as_a_number_and_in_names) {
 }
 
 TEST(NewHistory, each_sighting_has_its_verdict_for_a_bootstrap_a_command_and_a_first_start) {
-  Sighting follower = leader(0, 3, 1h);
+  Sighting follower = leader(0, 3);
   follower.history.is_leader = false;
-  Sighting stranger = leader(0, 3, 1h);
+  Sighting stranger = leader(0, 3);
   stranger.history.cluster_id = "other";
   const auto waits = Verdict::Action::wait;
   const struct {
@@ -74,16 +70,16 @@ TEST(NewHistory, each_sighting_has_its_verdict_for_a_bootstrap_a_command_and_a_f
       {"agent", {{.kind = Kind::agent}}, serve, serve, serve},
       {"empty server", {{.kind = Kind::empty_server}}, serve, serve, serve},
       {"refusal", {{.kind = Kind::refusal}}, waits, waits, waits},
-      {"backups", {Sighting::in_backups("/b", "grow")}, waits, waits, waits},
+      {"backups", {Sighting::in_backups("/b", "grow")}, serve, waits, waits},
       {"minority", {server(0, begun)}, waits, serve, serve},
       {"one server twice", {server(0, begun), server(0, begun)}, waits, serve, serve},
       {"majority", {server(0, begun), server(0, begun, "c")}, waits, waits, waits},
       {"follower", {follower}, waits, waits, waits},
-      {"original", {follower, leader(0, 3, 1s)}, waits, abandon, abandon},
+      {"original", {follower, leader(0, 3)}, waits, abandon, abandon},
       {"other cluster", {stranger}, waits, serve, serve},
       {"other datacenter", {{.kind = Kind::other_datacenter}}, waits, serve, serve},
-      {"serving successor", {leader(low, 1, 1s)}, waits, abandon, abandon},
-      {"equal epoch", {leader(middle, 1, 1s)}, waits, abandon, abandon},
+      {"serving successor", {leader(low, 1)}, waits, abandon, abandon},
+      {"equal epoch", {leader(middle, 1)}, waits, abandon, abandon},
       {"leaderless successor", {server(low, begun)}, waits, waits, waits},
       {"lower candidate", {server(low, proposed)}, waits, waits, serve},
       {"higher candidate", {server(high, proposed)}, waits, waits, waits},
@@ -110,117 +106,194 @@ TEST(NewHistory, exactly_one_of_two_waiting_successors_begins) {
   }
 }
 
-constexpr unsigned periods = 5;
+/// The original and its successor, both unused. The successor began an hour ago.
+struct Pair {
+  HistoryEvidence old{.revision = 70, .now = 100h, .last_write = LastWrite{50, 2, 90h}};
+  HistoryEvidence rebuilt{.revision = (1ULL << 44) + 9,
+                          .restored_at = 1ULL << 44,
+                          .is_successor = true,
+                          .now = 100h,
+                          .fork = HistoryFork{0, 50, 2},
+                          .began_at = 99h,
+                          .last_write = LastWrite{50, 2}};
 
-/// It has served in each period whose bit is set, and serves again since the end of the last.
-Sighting leader_in(unsigned bits, Nanos period, std::uint64_t epoch, std::uint64_t voters) {
-  Sighting one = leader(epoch, voters, 0s);
-  for (unsigned ago = 0; ago < periods; ++ago) {
-    if (((bits >> ago) & 1U) != 0)
-      one.history.uptime.add({1000h - (ago + 1) * period, 1000h - ago * period});
+  static Sighting telling(Sighting one, const HistoryEvidence& evidence) {
+    one.history.evidence = evidence;
+    return one;
   }
-  return one;
+  Sighting earlier() const { return telling(leader(0, 3, "a"), old); }
+  Sighting later() const { return telling(leader(low, 1, "b"), rebuilt); }
+};
+
+const struct {
+  const char* name;
+  void (*change)(HistoryEvidence&);
+  Use earlier, later;
+} uses[] = {
+    {"idle", [](auto&) {}, Use::unused, Use::unused},
+    {"write", [](auto& e) { e.last_write = {51, 3, 99h + 1s}; }, Use::used, Use::used},
+    {"write in place of an entry that the survivor had",
+     [](auto& e) { e.last_write = {49, 3, 99h + 1s}; }, Use::used, Use::used},
+    {"write that the rebuild lost", [](auto& e) { e.last_write = {51, 2, 98h}; }, Use::in_doubt,
+     Use::used},
+    {"compacted log", [](auto& e) { e.last_write = {51, 3}; }, Use::in_doubt, Use::in_doubt},
+    {"unread log", [](auto& e) { e.last_write.reset(); }, Use::in_doubt, Use::in_doubt},
+    {"agent", [](auto& e) { e.served_agent_at = 99h + 1s; }, Use::used, Use::used},
+    {"agent that left before", [](auto& e) { e.served_agent_at = 98h; }, Use::unused, Use::used},
+    {"restart with agents", [](auto& e) { e.lists_agent = true; }, Use::in_doubt, Use::in_doubt},
+    {"flag", [](auto& e) { e.allows_split_brain = true; }, Use::in_doubt, Use::in_doubt},
+};
+
+std::string who_stops(const Pair& pair) {
+  const std::vector a{pair.earlier().history};
+  const std::vector b{pair.later().history};
+  return std::string(must_stop(a, b) ? "earlier" : "") + (must_stop(b, a) ? "later" : "");
 }
 
-void check_pair(unsigned a_bits, unsigned b_bits, Nanos period) {
-  SCOPED_TRACE(fmt::format("{:05b} and {:05b}, {} ns each", a_bits, b_bits, period.count()));
-  for (const auto epoch : {0U, 1U, high, later}) {
-    for (const auto voters : {1U, 3U, 5U}) {
-      Sighting a = leader_in(a_bits, period, epoch, voters);
-      const Sighting b = leader_in(b_bits, period, low, 3);
-      const bool a_ends = ends(a, b);
-      ASSERT_NE(a_ends, ends(b, a));
-      const bool served_all_along = a_bits != b_bits && (a_bits & b_bits) == b_bits;
-      ASSERT_FALSE(a_ends && served_all_along && std::bit_width(a_bits) > std::bit_width(b_bits));
-      const bool served_meanwhile = a_bits % 2 > b_bits % 2 && period > history_lead_max;
-      ASSERT_FALSE(a_ends && served_meanwhile);
-      a.history.uptime.add({1000h, 2000h});
-      ASSERT_EQ(ends(a, b), a_ends) << "the verdict depends on when it is asked for";
+TEST(Meeting, only_an_unused_history_stops_and_of_two_the_earlier) {
+  // By the use of the earlier history, and then of the later one.
+  const char* const stops[3][3] = {
+      {"earlier", "earlier", "earlier"}, {"", "", ""}, {"later", "", ""}};
+  for (const auto& old : uses) {
+    for (const auto& rebuilt : uses) {
+      Pair pair;
+      old.change(pair.old);
+      rebuilt.change(pair.rebuilt);
+      EXPECT_EQ(who_stops(pair),
+                stops[std::to_underlying(old.earlier)][std::to_underlying(rebuilt.later)])
+          << old.name << " meets " << rebuilt.name;
     }
   }
 }
 
-TEST(RunningHistory, exactly_one_of_two_gives_way_whatever_their_sizes_and_epochs) {
-  for (const auto period : {1min, 60min, 3000min}) {
-    for (unsigned a = 0; a < 1U << periods; ++a) {
-      for (unsigned b = 0; b < 1U << periods; ++b)
-        ASSERT_NO_FATAL_FAILURE(check_pair(a, b, period));
+TEST(Meeting, no_clock_stops_a_history_that_has_a_write) {
+  for (const auto old_now : {1h, 100h, 9000h}) {
+    for (const auto rebuilt_now : {1h, 100h, 9000h}) {
+      Pair pair;
+      pair.old.last_write = pair.rebuilt.last_write = {51, 3, 100h};
+      pair.old.now = old_now;
+      pair.rebuilt.now = rebuilt_now;
+      EXPECT_EQ(who_stops(pair), "");
     }
   }
 }
 
-TEST(RunningHistory, production_goes_on) {
-  const struct {
-    const char* name;
-    std::vector<UptimeSpan> production, other;
-  } rows[] = {
-      {"old majority", {{61s, 90s}}, {{1s, 60s}, {62s, 90s}}},
-      {"old successor", {{3h, 900h}}, {{1h, 2h}, {899h, 900h}}},
-      {"old rehearsal", {{1h, 900h}}, {{2h, 50h}, {899h, 900h}}},
-      {"beside the original", {{1h, 900h}}, {{2h, 900h}}},
-      {"restart", {{1h, 3h}, {3h + 5min, 4h}}, {{2h, 4h}}},
-      {"last after a power cut", {{3h, 50h}, {61h, 62h}}, {{1h, 2h}, {60h, 62h}}},
-      {"original stopped late", {{2h, 5h}}, {{1h, 3h}, {4h, 5h}}},
+TEST(Meeting, a_history_goes_on_unless_each_of_its_servers_is_unused) {
+  Pair pair;
+  const std::vector other{pair.later().history};
+  const ClusterHistory idle = pair.earlier().history;
+  EXPECT_TRUE(must_stop(std::vector{idle, server(0, abandoned).history}, other));
+  EXPECT_FALSE(must_stop(std::vector{idle, server(0, begun).history}, other)) << "release 0.5.0";
+  EXPECT_FALSE(must_stop(std::vector{idle}, std::vector{leader(low, 1).history}));
+  EXPECT_FALSE(must_stop(other, std::vector{leader(0, 3).history}));
+  pair.old.last_write = {51, 2, 100h};
+  EXPECT_FALSE(must_stop(std::vector{idle, pair.earlier().history}, other));
+}
+
+TEST(Meeting, exactly_one_of_two_unused_successors_stops) {
+  for (const auto epoch : {low, middle, high, later}) {
+    const std::vector a{Pair::telling(leader(middle, 1, "a"), Pair().rebuilt).history};
+    const std::vector b{Pair::telling(leader(epoch, 1, "b"), Pair().rebuilt).history};
+    EXPECT_NE(must_stop(a, b), must_stop(b, a));
+  }
+}
+
+TEST(Meeting, only_the_leader_of_another_history_is_a_rival) {
+  ClusterHistory self = leader(low, 1, "a").history;
+  EXPECT_FALSE(is_rival(self, server(high, begun)));
+  EXPECT_FALSE(is_rival(self, {.kind = Kind::refusal}));
+  EXPECT_TRUE(is_rival(self, leader(low, 3))) << "a copied disk";
+  self.is_leader = false;
+  EXPECT_FALSE(is_rival(self, leader(low, 1))) << "its own leader is leaving";
+}
+
+TEST(ClientWrites, a_command_is_a_clients_by_its_author_or_by_its_kind) {
+  const std::pair<CommandBody, bool> rows[] = {{KvOp{}, true},
+                                               {TakeLock{}, true},
+                                               {Restore{}, true},
+                                               {RaiseCounters{}, true},
+                                               {SessionEnd{}, true},
+                                               {EtcdCommand{EtcdTxn{}}, true},
+                                               {ZkCommand{ZkWrites{}}, true},
+                                               {SessionEnd{.id = "s", .expired = true}, false},
+                                               {EtcdCommand{EtcdSweep{}}, false},
+                                               {ZkCommand{ZkExpire{}}, false},
+                                               {MemberUpdate{}, false},
+                                               {SetFeatureLevel{}, false}};
+  for (const auto& [body, is_clients] : rows) {
+    EXPECT_EQ(is_client_write({.body = body, .request_id = {}}), is_clients) << body.index();
+    EXPECT_TRUE(is_client_write({.body = body, .request_id = {}, .by = "token"}));
+  }
+}
+
+TEST(Retirement, it_is_refused_unless_the_whole_other_history_can_be_stopped) {
+  Pair pair;
+  Sighting stranger = pair.earlier();
+  stranger.history.cluster_id = "other";
+  Sighting follower = pair.earlier();
+  follower.history.is_leader = false;
+  const Sighting head = Pair::telling(leader(0, 3, "c"), pair.old);
+  pair.old.allows_split_brain = true;
+  const std::pair<std::vector<Sighting>, const char*> rows[] = {
+      {{}, "belongs to this history"},
+      {{pair.later()}, "belongs to this history"},
+      {{Sighting{}}, "does not answer"},
+      {{stranger}, "is no server of"},
+      {{follower}, "has a leader that does not answer"},
+      {{head, server(0, begun, "d")}, "Upgrade it"},
+      {{pair.earlier()}, "-allow-split-brain"}};
+  for (const auto& [seen, why] : rows) {
+    const auto plan = plan_retirement(pair.later().history, {"b"}, seen);
+    EXPECT_TRUE(!plan && plan.error().message.contains(why)) << why;
+  }
+  const auto plan =
+      plan_retirement(pair.later().history, {"a", "b"},
+                      std::vector{follower, head, pair.later(), Sighting{.where = "d"}});
+  ASSERT_TRUE(plan);
+  EXPECT_EQ(plan->report.kept, std::vector<std::string>{"b"});
+  EXPECT_EQ(plan->servers.front().address, "c");
+  EXPECT_EQ(plan->report.retired, (std::vector<std::string>{"a", "c"}));
+  EXPECT_EQ(plan->report.silent, std::vector<std::string>{"d"});
+  EXPECT_FALSE(plan->report.raises_counters);
+}
+
+TEST(Retirement, one_lift_is_enough_and_only_it_lets_an_agent_return) {
+  Pair pair;
+  pair.rebuilt.etcd_revision = 500;
+  const auto lift = [&] {
+    return lift_above(pair.earlier().history, std::vector{pair.later().history});
   };
-  for (const auto& row : rows) {
-    for (const auto epoch : {0U, high, later}) {
-      Sighting production = leader(low, 1, 0s, "a");
-      Sighting other = leader(epoch, 5, 0s);
-      production.history.uptime.spans = row.production;
-      other.history.uptime.spans = row.other;
-      EXPECT_FALSE(ends(production, other)) << row.name;
-      EXPECT_TRUE(ends(other, production)) << row.name;
-    }
-  }
-}
-
-TEST(RunningHistory, only_the_leader_of_another_history_ends_one) {
-  Sighting successor = leader(low, 1, 1h, "a");
-  EXPECT_FALSE(ends(successor, server(high, begun)));
-  EXPECT_FALSE(ends(successor, {.kind = Kind::refusal}));
-  EXPECT_TRUE(ends(successor, leader(low, 1, 2h))) << "a copied disk";
-  EXPECT_TRUE(ends(successor, leader(low, 3, 1s))) << "a copied disk";
-  successor.history.is_leader = false;
-  EXPECT_FALSE(ends(successor, leader(low, 1, 2h))) << "its own leader is leaving";
-}
-
-TEST(RunningHistory, a_resumed_vm_gives_way_once_its_clock_is_set) {
-  const Sighting production = leader(low, 1, 5h, "a");
-  Sighting resumed = leader(0, 1, 0s);
-  resumed.history.uptime = {};
-  ServingSpan serving;
-  const auto tick = [&](Nanos boot, Nanos wall) {
-    serving.note_leader(boot, wall);
-    resumed.history.uptime.add(serving.span);
+  const auto returns = [&] {
+    return is_step_forward(pair.earlier().history, low, pair.rebuilt.restored_at);
   };
-  tick(1s, 990h);
-  tick(2s, 990h + 1s);
-  EXPECT_EQ(resumed.history.uptime.spans.size(), 1U);
-  EXPECT_FALSE(ends(production, resumed));
-  tick(3s, 1000h);
-  EXPECT_FALSE(ends(production, resumed));
-  EXPECT_TRUE(ends(resumed, production));
+  EXPECT_FALSE(returns());
+  const RaiseCounters first = lift().value_or(RaiseCounters{});
+  EXPECT_GT(first.revision, pair.rebuilt.revision);
+  EXPECT_GT(first.etcd_revision, 500);
+  pair.old.revision = pair.old.restored_at = first.revision;
+  pair.old.etcd_revision = first.etcd_revision;
+  EXPECT_FALSE(returns()) << "a restored snapshot is no decision between histories";
+  pair.old.is_successor = true;
+  EXPECT_TRUE(returns());
+  pair.rebuilt.revision += 1000;
+  EXPECT_FALSE(lift());
 }
 
-TEST(UptimeSpans, many_restarts_do_not_hide_a_long_pause) {
-  Uptime uptime{{{1h, 2h}}};
-  for (auto start = 100h; start < 300h; ++start) uptime.add({start, start + 59min});
-  EXPECT_EQ(uptime.spans.size(), Uptime::spans_max);
-  EXPECT_FALSE(uptime.covers(50h));
-  for (auto start = 100h; start < 300h; ++start) EXPECT_TRUE(uptime.covers(start));
+TEST(Takeover, an_agent_follows_another_successor_only_to_higher_counters) {
+  const Pair pair;
+  EXPECT_TRUE(is_step_forward(pair.later().history, high, pair.rebuilt.restored_at - 9));
+  EXPECT_FALSE(is_step_forward(pair.later().history, high, pair.rebuilt.restored_at + 9));
+  EXPECT_FALSE(is_step_forward(pair.later().history, later, 0));
 }
 
-TEST(Takeover, an_agent_first_tries_its_servers_and_returns_only_when_they_have_ended) {
+TEST(Takeover, an_agent_first_tries_its_servers_and_does_not_wait_for_stopped_ones) {
   Takeover takeover;
-  takeover.join(1h);
   EXPECT_FALSE(takeover.is_permitted(low, {.has_tried = false}, 1h));
   EXPECT_TRUE(takeover.is_permitted(low, {}, 1h + 1s));
-  EXPECT_FALSE(takeover.is_adrift({}, 1h + 1s));
-  EXPECT_TRUE(takeover.is_adrift({}, 1h + Takeover::patience));
   takeover.release(2h);
-  EXPECT_TRUE(takeover.is_adrift({false, 2h - 1s}, 2h));
-  EXPECT_FALSE(takeover.is_adrift({true, 2h - 1s}, 2h));
-  EXPECT_FALSE(takeover.is_adrift({false, 2h + 1s}, 2h + 2s));
+  EXPECT_TRUE(takeover.is_permitted(low, {false, 2h - 1s}, 2h));
+  EXPECT_FALSE(takeover.is_permitted(low, {true, 2h - 1s}, 2h));
+  EXPECT_FALSE(takeover.is_permitted(low, {false, 2h + 1s}, 2h + 2s));
 }
 
 TEST(Takeover, an_agent_follows_another_history_only_when_its_leader_is_gone) {

@@ -32,6 +32,12 @@ const Cause causes[] = {
      [](Facts& f) { f = {.self = "s1", .nodes = {{.name = "s1", .bootstrap_expect = 3}}}; },
      "wait for 3 servers"},
     {"no_leader", "", [](Facts& f) { f.leader = ""; }, "2 of its 3 servers must be running"},
+    {"two_histories", "",
+     [](Facts& f) {
+       f.nodes[1].other_histories["10.0.0.9:8300"] = "why";
+       f.nodes[0].foreign_servers["10.0.0.9"] = "it calls";
+     },
+     "a holder in each: why."},
     {"foreign_server", "s2", [](Facts& f) { f.nodes[1].foreign_servers["10.0.0.9:8301"] = "why"; },
      "with 10.0.0.9:8301, but they are separate clusters"},
     {"server_unreachable", "s2", [](Facts& f) { f.servers[1].is_unreachable = true; },
@@ -298,6 +304,16 @@ const Cause causes[] = {
     {"verification_overdue", "", [](Facts& f) { f.verification->age_seconds += 2; },
      "has passed for 3 hours."},
 };
+
+TEST(PeerNotes, a_refusal_ends_when_its_peer_is_a_live_member) {
+  Facts facts = healthy_facts();
+  const std::size_t others = evaluate(facts).notes.size();
+  facts.nodes[0].refused_callers["10.0.0.9"] = "why";
+  facts.nodes[1].refused_calls["10.0.0.9:8300"] = "why";
+  EXPECT_EQ(evaluate(facts).notes.size(), others + 2);
+  facts.state.live_hosts = {"10.0.0.9"};
+  EXPECT_EQ(evaluate(facts).notes.size(), others);
+}
 
 TEST(Rules, each_cause_gives_exactly_its_problem_until_it_ends) {
   Ledger ledger;

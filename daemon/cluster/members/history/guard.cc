@@ -5,9 +5,14 @@
 
 #include "base/core/epoch.h"
 #include "base/core/host_port.h"
-#include "base/run/blocking/detached_call.h"
+#include "base/run/file.h"
 #include "base/run/log.h"
 #include "base/run/run_on.h"
+#include "daemon/cluster/members/history/meeting.h"
+#include "daemon/core/state/state_machine.h"
+#include "daemon/core/tables/etcd/keyspace.h"
+#include "daemon/core/tables/members.h"
+#include "daemon/core/tables/restore_aftermath.h"
 #include "raft/core/configuration.h"
 
 namespace conclave::daemon {
@@ -18,10 +23,27 @@ constexpr Nanos serving_look_period = std::chrono::seconds(10);
 /// HistoryNote::is_forced ends after this long without a rival.
 constexpr Nanos override_lifetime = std::chrono::minutes(1);
 
-DetachedCall uptime_call() { return {"the file raft/uptime", std::chrono::seconds(2)}; }
+bool lists_live_agent(const ReadRows& rows) {
+  bool is_found = false;
+  visit_members(rows, [&](const api::Member& member) {
+    is_found = !is_server(member) && member.status == std::to_underlying(api::MemberStatus::alive);
+    return !is_found;
+  });
+  return is_found;
+}
 
 bool has_server_at(const raft::Configuration& configuration, const std::string& address) {
   return std::ranges::count(configuration.servers, address, &raft::Server::address) > 0;
+}
+
+/// A server that was rebuilt in place stays in the configuration of its former peers, as failed.
+bool has_live_server_at(MembershipParts& parts, const std::string& address) {
+  const raft::Configuration configuration = parts.raft.configuration();
+  const auto server = std::ranges::find(configuration.servers, address, &raft::Server::address);
+  if (server == configuration.servers.end()) return false;
+  const std::string name = parts.names.name_of(server->id.value);
+  const auto member = find_member(parts.reader.open().rows(), name);
+  return member && member->status == std::to_underlying(api::MemberStatus::alive);
 }
 
 }  // namespace
@@ -33,7 +55,6 @@ HistoryGuard::HistoryGuard(MembershipParts& parts,
   job_ = &parts.jobs.add({.name = "other_histories",
                           .period = serving_look_period,
                           .log_as = "server",
-                          .end = [this] { save_uptime_at_stop(); },
                           .run = [this](JobRun) { return run(); }});
 }
 
@@ -46,16 +67,15 @@ Result<void> HistoryGuard::start() {
              "can have two holders. Remove the flag after this start");
   }
   if (!parts_.card().is_initialised()) return {};
-  uptime_ = saved_uptime_ = read_uptime(parts_.options.raft_directory);
-  rival_seen_ = parts_.clock.boot_now();
+  // Release 0.5.0 kept this file.
+  std::ignore = remove_file(parts_.options.raft_directory + "/uptime");
+  fork_ = read_history_fork(parts_.options.raft_directory);
+  serves_since_ = rival_seen_ = parts_.clock.boot_now();
   CONCLAVE_TRY_ASSIGN(const auto stored, read_history_note(parts_.options.raft_directory));
   if (!stored) return {};
   note_ = *stored;
   if (note_.abandoned.empty() && note_.began_at != Nanos{}) return {};
   if (is_forced) {
-    // The history counts as new, so the one that it gave way to loses its lead.
-    uptime_ = {};
-    CONCLAVE_TRY(write_uptime(parts_.options.raft_directory, uptime_));
     return store({.former_servers = note_.former_servers, .began_at = parts_.clock.wall_now()});
   }
   stage_ = ClusterHistory::Stage::proposed;
@@ -64,13 +84,8 @@ Result<void> HistoryGuard::start() {
 
 void HistoryGuard::tick() {
   const LeaderInfo leader = parts_.replica.leader();
-  if (job_ == nullptr || (!leader.is_leader && leader.leader_address.empty())) return;
-  if (!leader.is_leader) last_other_leader_ = leader.leader_address;
-  if (serving_.note_leader(parts_.clock.boot_now(), parts_.clock.wall_now())) {
-    lacks_uptime_ = true;
-    job_->wake();
-  }
-  uptime_.add(serving_.span);
+  if (!leader.is_leader && !leader.leader_address.empty())
+    last_other_leader_ = leader.leader_address;
 }
 
 std::string HistoryGuard::obstacle() const {
@@ -88,8 +103,8 @@ std::unexpected<Error> HistoryGuard::refusal() const {
                   (obstacle_.empty() ? "it still looks for a living cluster" : obstacle_));
 }
 
-std::vector<ForeignServer> HistoryGuard::rivals() const {
-  std::vector<ForeignServer> all = rivals_;
+std::vector<ForeignServer> HistoryGuard::refusing_servers() const {
+  std::vector<ForeignServer> all;
   for (const ForeignServer& one : refusing_) {
     if (!has_server_at(parts_.raft.configuration(), one.address)) all.push_back(one);
   }
@@ -121,8 +136,32 @@ ClusterHistory HistoryGuard::own_history() const {
           .address = card.rpc_address,
           .voters = holds_back() ? 1 : static_cast<std::uint64_t>(voters),
           .has_leader = leader.is_leader || !leader.leader_address.empty(),
-          .is_leader = leader.is_leader,
-          .uptime = uptime_};
+          .is_leader = leader.is_leader};
+}
+
+ClusterHistory HistoryGuard::own_history_with_evidence() const {
+  ClusterHistory own = own_history();
+  own.evidence = evidence();
+  return own;
+}
+
+HistoryEvidence HistoryGuard::evidence() const {
+  const ReadSnapshot state = parts_.reader.open();
+  const LastRestore restore = read_last_restore(state.rows());
+  const Nanos now = parts_.clock.wall_now();
+  const Nanos booted_at = now - parts_.clock.boot_now();
+  return {.revision = stored_revision(state.rows()),
+          .etcd_revision = etcd::read_summary(state.rows()).revision,
+          .restored_at = restore.revision,
+          .is_successor = restore.is_successor,
+          .allows_split_brain = parts_.options.allows_split_brain,
+          .now = now,
+          .fork = fork_,
+          // The wall clock may have been set back since the note was written.
+          .began_at = std::min(note_.began_at, booted_at + serves_since_),
+          .last_write = job_ == nullptr ? std::nullopt : parts_.callbacks.last_write(),
+          .served_agent_at = served_agent_at_ == Nanos{} ? Nanos{} : booted_at + served_agent_at_,
+          .lists_agent = lists_live_agent(state.rows())};
 }
 
 /// The command's override does not cover the same command on other servers.
@@ -134,14 +173,14 @@ bool HistoryGuard::is_overridden(const Sighting& one) const {
 HistoryReport HistoryGuard::answer_inquiry(const std::string& asker) {
   tick();
   const bool has_room = askers_.size() < ForeignServers::callers_max || askers_.contains(asker);
-  const bool is_stranger = !asker.empty() && asker != parts_.card().rpc_address &&
-                           !has_server_at(parts_.raft.configuration(), asker);
+  const bool is_stranger =
+      !asker.empty() && asker != parts_.card().rpc_address && !has_live_server_at(parts_, asker);
   if (job_ != nullptr && has_room && is_stranger && parts_.card().is_initialised() &&
       askers_.insert_or_assign(asker, parts_.clock.boot_now()).second) {
     job_->wake();
   }
   const ClusterHistory own = own_history();
-  return {std::to_underlying(own.stage), own.voters, own.uptime};
+  return {std::to_underlying(own.stage), own.voters};
 }
 
 /// A cluster that was never recovered skips its join list, because its successors call it.
@@ -152,7 +191,7 @@ std::vector<std::string> HistoryGuard::places() const {
   addresses.insert(note_.former_servers.begin(), note_.former_servers.end());
   for (const std::string& address : harmless_) addresses.erase(address);
   for (const ForeignServer& rival : rivals_) addresses.insert(rival.address);
-  if (lacks_uptime_ || !rivals_.empty()) {
+  if (!rivals_.empty()) {
     for (const raft::Server& server : parts_.raft.configuration().servers)
       addresses.insert(server.address);
   }
@@ -210,6 +249,13 @@ Task<Verdict> HistoryGuard::judge_beginning() {
   if (!note_.is_forced && judge_new_history(own_history(), sightings).may_serve()) {
     const std::vector<Sighting> backups = co_await parts_.callbacks.look_in_backups(note_);
     sightings.insert(sightings.end(), backups.begin(), backups.end());
+    if (!backups.empty() && !parts_.card().is_initialised() &&
+        !std::exchange(has_warned_of_backups_, true)) {
+      log_warn("server",
+               "{}. If that cluster is meant, stop this server, empty its data directory and join "
+               "it. Otherwise both share the destination",
+               describe({}, backups.front()));
+    }
   }
   add_earlier_signs(sightings);
   co_return judge_new_history(own_history(), sightings);
@@ -231,22 +277,23 @@ Task<JobResult> HistoryGuard::run() {
     std::ignore = co_await check_bootstrap();
     co_return waiting_look_period;
   }
-  co_await save_uptime();
+  const Nanos began = parts_.clock.boot_now();
   const bool knew_rival = !rivals_.empty();
-  const Verdict verdict = co_await look_for_rivals();
-  if (parts_.jobs.is_stopped()) co_return JobResult();
+  const std::vector<Sighting> sightings = co_await look_for_rivals();
+  if (parts_.jobs.is_stopped() || holds_back()) co_return JobResult();
+  // The rival that was seen may have been retired since.
+  if (retired_at_ > began) co_return waiting_look_period;
+  // Nothing suspends between the verdict and the stop, so no write arrives in between.
+  const Verdict verdict = judge_meeting(sightings);
   if (!rivals_.empty()) rival_seen_ = parts_.clock.boot_now();
   if (note_.is_forced && parts_.clock.boot_now() - rival_seen_ > override_lifetime)
     CONCLAVE_CO_TRY(store({.former_servers = note_.former_servers, .began_at = note_.began_at}));
-  if (verdict.may_serve() || parts_.options.allows_split_brain) {
+  if (verdict.may_serve()) {
     if (rivals_.empty()) co_return JobResult();
     // Only the next look is sure to include this history's own servers.
     co_return knew_rival ? waiting_look_period : Nanos{};
   }
-  const Result<void> stored = abandon(verdict.reason);
-  // The process restarts, which ends the connections and watches of all protocols.
-  parts_.callbacks.give_up(stored ? "this server gives way to another history of its cluster"
-                                  : verdict.reason + ": " + stored.error().message);
+  CONCLAVE_CO_TRY(stop_serving(verdict.reason));
   co_return when_woken;
 }
 
@@ -257,6 +304,7 @@ Task<JobResult> HistoryGuard::try_to_begin() {
   }
   const std::size_t askers_before = askers_.size();
   const Verdict verdict = co_await judge_beginning();
+  if (stage_ == ClusterHistory::Stage::abandoned) co_return when_woken;
   if (verdict.action == Verdict::Action::abandon) {
     CONCLAVE_CO_TRY(abandon(verdict.reason));
     co_return when_woken;
@@ -270,80 +318,80 @@ Task<JobResult> HistoryGuard::try_to_begin() {
                          .is_forced = note_.is_forced,
                          .began_at = parts_.clock.wall_now()}));
   stage_ = ClusterHistory::Stage::begun;
+  serves_since_ = parts_.clock.boot_now();
   co_return JobResult();
 }
 
-/// Other parts report a sick disk. The next run tries again.
-Task<void> HistoryGuard::save_uptime() {
-  if (uptime_ == saved_uptime_) co_return;
-  const Uptime uptime = uptime_;
-  is_saving_ = true;
-  const Result<void> written =
-      co_await run_detached<void>(&parts_.main, uptime_call(), uptime_writer());
-  is_saving_ = false;
-  if (written) saved_uptime_ = uptime;
+bool HistoryGuard::is_own(const Sighting& one) const {
+  const ClusterHistory& other = one.history;
+  return other.cluster_id == id_text(parts_.card().cluster_id) &&
+         other.epoch == parts_.card().recovery_epoch &&
+         (has_server_at(parts_.raft.configuration(), other.address) ||
+          other.address == last_other_leader_);
 }
 
-void HistoryGuard::save_uptime_at_stop() {
-  if (is_saving_ || uptime_ == saved_uptime_) return;
-  std::ignore = call_detached<void>(uptime_call(), [] { return true; }, uptime_writer());
+bool HistoryGuard::has_majority(const std::vector<ClusterHistory>& own) const {
+  const raft::Configuration configuration = parts_.raft.configuration();
+  const auto has_answered = [&](const raft::NodeId& id) {
+    const raft::Server* server = raft::find_server(configuration, id);
+    return id.value == parts_.card().node.id ||
+           (server != nullptr &&
+            std::ranges::count(own, server->address, &ClusterHistory::address) > 0);
+  };
+  return raft::has_quorum(configuration, has_answered);
 }
 
-std::function<Result<void>()> HistoryGuard::uptime_writer() const {
-  return std::bind_front(write_uptime, parts_.options.raft_directory, uptime_);
+void HistoryGuard::note_stopped(const std::string& address) {
+  std::erase_if(rivals_, [&](const ForeignServer& rival) { return rival.address == address; });
+  if (on_stopped_) on_stopped_(address);
 }
 
-/// Returns whether a majority of the voters has answered. One of them has seen each leader.
-bool HistoryGuard::merge_uptimes(const std::vector<Sighting>& sightings) {
-  const ClusterHistory self = own_history();
-  std::set<std::string> answered{self.address};
-  for (const Sighting& one : sightings) {
-    const ClusterHistory& other = one.history;
-    if (one.kind != Sighting::Kind::server || other.cluster_id != self.cluster_id ||
-        other.epoch != self.epoch || !has_server_at(parts_.raft.configuration(), other.address)) {
-      continue;
-    }
-    answered.insert(other.address);
-    if (other.stage != ClusterHistory::Stage::begun) continue;
-    for (const UptimeSpan& span : other.uptime.spans) uptime_.add(span);
-  }
-  const auto voters =
-      std::ranges::count_if(parts_.raft.configuration().servers, [&](const raft::Server& server) {
-        return server.suffrage == raft::Suffrage::voter && answered.contains(server.address);
-      });
-  return std::cmp_greater(2 * voters, self.voters);
-}
-
-Task<Verdict> HistoryGuard::look_for_rivals() {
+/// Returns the servers of all histories of this cluster; none if this server has no say.
+Task<std::vector<Sighting>> HistoryGuard::look_for_rivals() {
   const raft::Index configured_at = parts_.raft.configuration_index();
   std::vector<Sighting> sightings = co_await look();
-  const raft::Configuration configuration = parts_.raft.configuration();
+  std::vector<Sighting> servers;
   // The answer of a server that has left meanwhile would look like a rival's.
-  if (configured_at != parts_.raft.configuration_index()) co_return Verdict{};
-  const bool knows_uptime = merge_uptimes(sightings);
-  if (knows_uptime) lacks_uptime_ = false;
+  if (configured_at != parts_.raft.configuration_index()) co_return servers;
   tick();
   note_refusals(sightings);
   rivals_.clear();
-  if (!raft::is_voter(configuration, {parts_.card().node.id})) co_return Verdict{};
-  ClusterHistory self = own_history();
-  const Nanos now = parts_.clock.wall_now();
-  // Without a leader, it is judged as if it had just elected one.
-  self.uptime.add({now, now});
-  std::vector<Sighting> others;
+  if (holds_back() || !raft::is_voter(parts_.raft.configuration(), {parts_.card().node.id}))
+    co_return servers;
+  const ClusterHistory self = own_history();
   for (Sighting& one : sightings) {
-    const bool is_member =
-        one.history.epoch == self.epoch && (has_server_at(configuration, one.history.address) ||
-                                            one.history.address == last_other_leader_);
     const bool is_stranger =
-        one.kind == Sighting::Kind::other_datacenter ||
+        one.kind == Sighting::Kind::other_datacenter || one.kind == Sighting::Kind::agent ||
         (one.kind == Sighting::Kind::server && one.history.cluster_id != self.cluster_id);
-    if (is_member || is_stranger || one.kind == Sighting::Kind::agent) harmless_.insert(one.where);
-    if (is_member || !is_rival(self, one)) continue;
-    rivals_.push_back({one.history.address, describe(self, one), now});
-    if (knows_uptime && !is_overridden(one)) others.push_back(std::move(one));
+    if (is_stranger || is_own(one)) harmless_.insert(one.where);
+    if (is_stranger || one.kind != Sighting::Kind::server) continue;
+    if (one.history.stage == ClusterHistory::Stage::abandoned) note_stopped(one.history.address);
+    if (!is_own(one) && is_rival(self, one))
+      rivals_.push_back({one.history.address, describe(self, one), parts_.clock.wall_now()});
+    servers.push_back(std::move(one));
   }
-  co_return judge_running_history(self, others);
+  co_return servers;
+}
+
+Verdict HistoryGuard::judge_meeting(const std::vector<Sighting>& sightings) {
+  if (rivals_.empty()) return {};
+  std::vector own{own_history_with_evidence()};
+  for (const Sighting& one : sightings) {
+    if (is_own(one)) own.push_back(one.history);
+  }
+  if (!has_majority(own)) return {};
+  for (const Sighting& leader : sightings) {
+    if (is_own(leader) || !is_rival(own.front(), leader) || is_overridden(leader)) continue;
+    std::vector other{leader.history};
+    for (const Sighting& one : sightings) {
+      if (!is_own(one) && one.history.epoch == leader.history.epoch) other.push_back(one.history);
+    }
+    if (must_stop(own, other)) {
+      return {Verdict::Action::abandon,
+              "its history was unused, and " + describe(own.front(), leader)};
+    }
+  }
+  return {};
 }
 
 Task<Result<void>> HistoryGuard::check_confirmation() {
@@ -355,16 +403,27 @@ Task<Result<void>> HistoryGuard::check_confirmation_on_main() {
   if (job_ == nullptr || parts_.card().recovery_epoch == 0) co_return Result<void>();
   co_await look_for_rivals();
   if (rivals_.empty()) co_return Result<void>();
-  co_return fail(ErrorCode::conflict,
-                 rivals_.front().reason +
-                     ". Stop that cluster first. With -allow-split-brain, this one takes over its "
-                     "backups and links, and a lock can have a holder in each");
+  co_return fail(
+      ErrorCode::conflict,
+      rivals_.front().reason +
+          ". Retire that history first. With -allow-split-brain, this one takes over its "
+          "backups and links, and a lock can have a holder in each");
 }
 
 Result<void> HistoryGuard::store(HistoryNote note) {
   CONCLAVE_TRY(write_history_note(parts_.options.raft_directory, note));
   note_ = std::move(note);
   return {};
+}
+
+Result<void> HistoryGuard::stop_serving(const std::string& reason) {
+  Result<void> stored = abandon(reason);
+  rivals_.clear();
+  parts_.callbacks.stop_replication();
+  // The process restarts, which ends the connections and watches of all protocols.
+  parts_.callbacks.give_up(stored ? "this server gives way to another history of its cluster"
+                                  : reason + ": " + stored.error().message);
+  return stored;
 }
 
 Result<void> HistoryGuard::abandon(const std::string& reason) {

@@ -1,14 +1,17 @@
 #pragma once
 
-/// Applies rule.h on a server: before it bootstraps, before it first serves a recovered or rebuilt
-/// state, and for as long as it serves. Main thread, except where noted.
+/// Applies rule.h on a server before it bootstraps or first serves a rebuilt state, and meeting.h
+/// for as long as it serves. Main thread, except where noted.
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "api/model/operator.h"
 #include "daemon/cluster/members/foreign_servers.h"
 #include "daemon/cluster/members/history/note.h"
 #include "daemon/cluster/members/history/rule.h"
@@ -34,8 +37,14 @@ class HistoryGuard {
   /// The servers that this one knew when it gave way. Those that joined it may know of no rival, so
   /// the rival must find them through this server.
   std::vector<std::string> servers_left_behind() const;
-  /// The leaders of other histories that run beside this one, and former servers that refuse it.
-  std::vector<ForeignServer> rivals() const;
+  /// The leaders of other histories that run beside this one.
+  const std::vector<ForeignServer>& rivals() const { return rivals_; }
+  /// Servers from before the rebuild that seem to run, and cannot be asked.
+  std::vector<ForeignServer> refusing_servers() const;
+  /// `listener` gets the RPC address of each server that is found to have given way.
+  void on_stopped(std::function<void(const std::string&)> listener) {
+    on_stopped_ = std::move(listener);
+  }
 
   /// False if a bootstrap needs no check_bootstrap().
   bool has_places_to_look() const;
@@ -45,9 +54,20 @@ class HistoryGuard {
   Task<Result<void>> check_confirmation();
   /// `asker` is the address to ask back at, or "".
   HistoryReport answer_inquiry(const std::string& asker);
+  HistoryEvidence evidence() const;
+  /// An agent has renewed its lease here.
+  void note_served_agent() { served_agent_at_ = parts_.clock.boot_now(); }
+
+  // retiring.cc
+  /// Retires the history of the server at `address` ("host:port" or less). Leader only; any loop.
+  Task<Result<api::RetirementReport>> retire(std::string address, bool is_dry_run);
+  Result<HistoryEvidence> on_retire(const RetireRequest& request);
 
  private:
   ClusterHistory own_history() const;
+  ClusterHistory own_history_with_evidence() const;
+  Task<Result<api::RetirementReport>> retire_as_leader(std::string address, bool is_dry_run);
+  void note_stopped(const std::string& address);
   bool is_overridden(const Sighting& one) const;
   std::vector<std::string> places() const;
   Task<std::vector<Sighting>> look();
@@ -56,14 +76,14 @@ class HistoryGuard {
   Task<Verdict> judge_beginning();
   Task<JobResult> run();
   Task<JobResult> try_to_begin();
-  bool merge_uptimes(const std::vector<Sighting>& sightings);
-  Task<void> save_uptime();
-  void save_uptime_at_stop();
-  std::function<Result<void>()> uptime_writer() const;
-  Task<Verdict> look_for_rivals();
+  bool is_own(const Sighting& one) const;
+  bool has_majority(const std::vector<ClusterHistory>& own) const;
+  Verdict judge_meeting(const std::vector<Sighting>& sightings);
+  Task<std::vector<Sighting>> look_for_rivals();
   Task<Result<void>> check_confirmation_on_main();
   Result<void> store(HistoryNote note);
   Result<void> abandon(const std::string& reason);
+  Result<void> stop_serving(const std::string& reason);
 
   MembershipParts& parts_;
   const std::function<std::set<std::string>()> join_addresses_;
@@ -79,12 +99,14 @@ class HistoryGuard {
   std::set<std::string> harmless_;       ///< Addresses at which a serving history need not look.
   std::map<std::string, Sighting> lasting_signs_;    ///< By place.
   std::map<std::string, std::string> backups_seen_;  ///< The first sighting's detail, by place.
-  Uptime uptime_;
-  Uptime saved_uptime_;
-  bool is_saving_ = false;
-  bool lacks_uptime_ = false;  ///< The other servers may have served without this one.
-  ServingSpan serving_;
-  Nanos rival_seen_{};  ///< Boot time.
+  std::optional<HistoryFork> fork_;
+  std::function<void(const std::string&)> on_stopped_;
+  bool has_warned_of_backups_ = false;
+  // Boot times; zero = never.
+  Nanos serves_since_{};
+  Nanos served_agent_at_{};
+  Nanos rival_seen_{};
+  Nanos retired_at_{};  ///< The end of the last retire(); Nanos::max() during one.
 };
 
 }  // namespace conclave::daemon

@@ -43,47 +43,69 @@ Sighting sighting_of(std::string address, const Introduction& said, bool may_ser
   if (said.history) {
     seen.history.stage = static_cast<ClusterHistory::Stage>(said.history->stage);
     seen.history.voters = said.history->voters;
-    seen.history.uptime = said.history->uptime;
+    // A server that has just given way still knows its last leader.
+    if (seen.history.stage == ClusterHistory::Stage::abandoned)
+      seen.history.has_leader = seen.history.is_leader = false;
   }
   return seen;
 }
 
-/// RpcClient cannot make this call: it reports a refusal like silence, and rejects a rebuilt server
-/// whose first certificate still has its host's name.
-Task<Result<Introduction>> send_inquiry(std::shared_ptr<FramedStream> stream, Asker asker) {
-  Introduction inquiry;
-  inquiry.card.server = false;
-  inquiry.card.node.datacenter = asker.datacenter;
-  inquiry.card.rpc_address = asker.address;
-  const std::string body = api::encode_record(inquiry);
+/// RpcClient cannot make these calls: it reports a refusal like silence, and rejects a rebuilt
+/// server whose first certificate still has its host's name.
+template <class Reply>
+Task<Result<Reply>> call_on(std::shared_ptr<FramedStream> stream, api::RpcRow row,
+                            std::string body) {
   std::string call;
   api::append_rpc_frame(call, {.kind = api::RpcFrameKind::call,
-                               .id = 1,
-                               .method = api::RpcMethod::introduce,
+                               .id = std::to_underlying(row.method),
+                               .method = row.method,
                                .size = body.size(),
                                .bytes = body});
   stream->set_frame_limit(api::rpc_frame_bytes_max);
-  stream->set_deadline(inquiry_timeout);
+  stream->set_deadline(row.timeout);
   CONCLAVE_CO_TRY(co_await stream->write(call));
   while (true) {
     CONCLAVE_CO_TRY_ASSIGN(const std::string_view bytes, co_await stream->read_frame());
     CONCLAVE_CO_TRY_ASSIGN(const api::RpcFrame frame, api::decode_rpc_frame(bytes));
     if (frame.kind == api::RpcFrameKind::error)
       co_return fail(frame.code, std::string(frame.bytes));
-    if (frame.kind == api::RpcFrameKind::reply)
-      co_return api::decode_record<Introduction>(frame.bytes);
+    if (frame.kind == api::RpcFrameKind::reply) co_return api::decode_record<Reply>(frame.bytes);
   }
+}
+
+Task<Sighting> send_inquiry(std::shared_ptr<FramedStream> stream, std::string address,
+                            Asker asker) {
+  const bool may_serve = stream->peer_may_serve();
+  Introduction inquiry;
+  inquiry.card.server = false;
+  inquiry.card.node.datacenter = asker.datacenter;
+  inquiry.card.rpc_address = asker.address;
+  const auto said =
+      co_await call_on<Introduction>(stream, introduce_rpc, api::encode_record(inquiry));
+  if (!said)
+    co_return refusal_at(address, said.error().message, said.error().code != ErrorCode::denied);
+  Sighting seen = sighting_of(address, *said, may_serve);
+  if (seen.kind != Sighting::Kind::server) co_return seen;
+  const auto evidence = co_await call_on<HistoryEvidence>(stream, ask_history_rpc, "");
+  if (evidence) seen.history.evidence = *evidence;
+  // Only an older release may appear without evidence, because agents ask less of such a server.
+  if (!evidence && evidence.error().code != ErrorCode::not_found)
+    co_return refusal_at(address, evidence.error().message, true);
+  co_return seen;
+}
+
+Task<Result<Dialled>> dial_without_cluster(Loop& loop, std::string address, const Asker& asker) {
+  const api::RpcIdentity self{
+      .node_id = asker.node_id, .name = asker.name, .datacenter = asker.datacenter};
+  return dial(loop, {.address = std::move(address),
+                     .hello = {Purpose::rpc, api::encode_rpc_identity(self)},
+                     .timeout = inquiry_timeout,
+                     .tls = asker.tls});
 }
 
 /// Fails if the TLS handshake is denied.
 Task<Result<Sighting>> inquire(Loop* loop, std::string address, Asker asker) {
-  const api::RpcIdentity self{
-      .node_id = asker.node_id, .name = asker.name, .datacenter = asker.datacenter};
-  DialOptions options{.address = address,
-                      .hello = {Purpose::rpc, api::encode_rpc_identity(self)},
-                      .timeout = inquiry_timeout,
-                      .tls = asker.tls};
-  const Result<Dialled> dialled = co_await dial(*loop, std::move(options));
+  const Result<Dialled> dialled = co_await dial_without_cluster(*loop, address, asker);
   if (!dialled && dialled.error().code == ErrorCode::denied)
     co_return std::unexpected(dialled.error());
   if (!dialled) co_return Sighting{.where = address};
@@ -95,13 +117,10 @@ Task<Result<Sighting>> inquire(Loop* loop, std::string address, Asker asker) {
       seen.kind = Sighting::Kind::other_datacenter;
     co_return seen;
   }
-  const bool may_serve = dialled->stream->peer_may_serve();
-  const auto said = co_await send_inquiry(dialled->stream, std::move(asker));
+  Sighting seen = co_await send_inquiry(dialled->stream, std::move(address), std::move(asker));
   dialled->stream->lift_deadline();
   dialled->stream->close();
-  co_return said
-      ? sighting_of(address, *said, may_serve)
-      : refusal_at(address, said.error().message, said.error().code != ErrorCode::denied);
+  co_return seen;
 }
 
 /// An empty server that waits for its certificate denies the handshake too. Without certificates,
@@ -153,6 +172,19 @@ std::vector<Sighting> look_now(std::vector<std::string> addresses, Asker asker) 
       store_and_stop(&loop, look_at(&loop, std::move(addresses), std::move(asker)), &sightings));
   loop.run();
   return sightings;
+}
+
+Task<Result<HistoryEvidence>> send_retirement(Loop* loop, std::string address, Asker asker,
+                                              RetireRequest request) {
+  CONCLAVE_CO_TRY_ASSIGN(const Dialled dialled,
+                         co_await dial_without_cluster(*loop, std::move(address), asker));
+  if (const auto& refusal = dialled.answer.refusal)
+    co_return fail(ErrorCode::unavailable, refusal->sentence);
+  auto last = co_await call_on<HistoryEvidence>(dialled.stream, retire_history_rpc,
+                                                api::encode_record(request));
+  dialled.stream->lift_deadline();
+  dialled.stream->close();
+  co_return last;
 }
 
 std::vector<std::string> former_servers(const ReadRows& rows) {

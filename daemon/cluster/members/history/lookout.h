@@ -30,6 +30,10 @@ Task<std::vector<Sighting>> look_at(Loop* loop, std::vector<std::string> address
 /// Blocks, and runs look_at() on a loop of its own.
 std::vector<Sighting> look_now(std::vector<std::string> addresses, Asker asker);
 
+/// Tells a server of another history to stop.
+Task<Result<HistoryEvidence>> send_retirement(Loop* loop, std::string address, Asker asker,
+                                              RetireRequest request);
+
 /// The RPC addresses of the servers in a member table.
 std::vector<std::string> former_servers(const ReadRows& rows);
 

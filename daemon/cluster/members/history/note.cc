@@ -33,13 +33,13 @@ std::optional<Record> decode_with_checksum(const std::string& bytes) {
 
 }  // namespace
 
-Result<void> write_uptime(const std::string& raft_directory, const Uptime& uptime) {
-  return write_with_checksum(raft_directory + "/uptime", api::encode_record(uptime));
+Result<void> write_history_fork(const std::string& raft_directory, const HistoryFork& fork) {
+  return write_with_checksum(raft_directory + "/fork", api::encode_record(fork));
 }
 
-Uptime read_uptime(const std::string& raft_directory) {
-  const auto bytes = read_file(raft_directory + "/uptime", history_note_bytes_max);
-  return decode_with_checksum<Uptime>(bytes.value_or("")).value_or(Uptime{});
+std::optional<HistoryFork> read_history_fork(const std::string& raft_directory) {
+  const auto bytes = read_file(raft_directory + "/fork", history_note_bytes_max);
+  return decode_with_checksum<HistoryFork>(bytes.value_or(""));
 }
 
 Result<void> write_history_note(const std::string& raft_directory, const HistoryNote& note) {

@@ -11,7 +11,7 @@
 #include "api/model/field.h"
 #include "base/core/duration.h"
 #include "base/core/result.h"
-#include "daemon/cluster/members/history/uptime.h"
+#include "daemon/cluster/members/history/evidence.h"
 
 namespace conclave::daemon {
 
@@ -42,9 +42,10 @@ Result<void> write_history_note(const std::string& raft_directory, const History
 Result<std::optional<HistoryNote>> read_history_note(const std::string& raft_directory);
 bool is_history_abandoned(const std::string& raft_directory);
 
-/// The file <data_dir>/raft/uptime, which every server rewrites while it has a leader.
-Result<void> write_uptime(const std::string& raft_directory, const Uptime& uptime);
-/// Empty if the file is missing or damaged: the other servers have it too.
-Uptime read_uptime(const std::string& raft_directory);
+/// The file <data_dir>/raft/fork, which a rebuild writes beside its note. Release 0.5.0 could not
+/// read a note with more fields.
+Result<void> write_history_fork(const std::string& raft_directory, const HistoryFork& fork);
+/// nullopt if the file is missing or damaged. No history then stops by itself.
+std::optional<HistoryFork> read_history_fork(const std::string& raft_directory);
 
 }  // namespace conclave::daemon

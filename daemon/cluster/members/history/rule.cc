@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -35,8 +34,8 @@ bool wins_tie(const ClusterHistory& one, const ClusterHistory& other) {
 bool is_sign_of_life(const ClusterHistory& self, const Sighting& one,
                      std::span<const Sighting> all) {
   if (one.kind == Sighting::Kind::other_datacenter) return self.cluster_id.empty();
-  if (one.kind != Sighting::Kind::server)
-    return one.kind == Sighting::Kind::refusal || one.kind == Sighting::Kind::backups;
+  if (one.kind == Sighting::Kind::backups) return !self.cluster_id.empty();
+  if (one.kind != Sighting::Kind::server) return one.kind == Sighting::Kind::refusal;
   if (self.cluster_id.empty()) return true;
   const ClusterHistory& other = one.history;
   if (other.cluster_id != self.cluster_id) return false;
@@ -47,45 +46,7 @@ bool is_sign_of_life(const ClusterHistory& self, const Sighting& one,
   return other.has_leader || majority_answers(other, all);
 }
 
-bool elder_goes_on(const Uptime& elder, const Uptime& younger) {
-  std::set<Nanos> changes;
-  for (const Uptime* uptime : {&elder, &younger}) {
-    for (const UptimeSpan& span : uptime->spans) changes.insert({span.from, span.until});
-  }
-  Nanos time = younger.spans.front().from;
-  Nanos lead = elder.covers(time) ? history_head_start : Nanos{};
-  for (const Nanos next : changes) {
-    if (next <= time) continue;
-    if (elder.covers(time)) lead += next - time;
-    if (younger.covers(time)) lead -= next - time;
-    lead = std::clamp(lead, -history_lead_max, history_lead_max);
-    time = next;
-  }
-  return lead > Nanos{};
-}
-
-bool must_give_way(const ClusterHistory& self, const ClusterHistory& rival) {
-  if (self.uptime.spans.empty() || rival.uptime.spans.empty()) return false;
-  // This is a copied disk, which the larger side cannot tell from a server of its own.
-  if (self.epoch == rival.epoch && rival.voters > 1) return true;
-  const Nanos began = self.uptime.spans.front().from;
-  const Nanos rival_began = rival.uptime.spans.front().from;
-  const bool is_elder = began == rival_began ? wins_tie(self, rival) : began < rival_began;
-  const Uptime& elder = is_elder ? self.uptime : rival.uptime;
-  const Uptime& younger = is_elder ? rival.uptime : self.uptime;
-  if (elder.spans.back().until < younger.spans.front().from) return false;
-  return is_elder != elder_goes_on(elder, younger);
-}
-
 }  // namespace
-
-bool ServingSpan::note_leader(Nanos boot, Nanos wall) {
-  const bool is_new = boot - std::exchange(noted_at, boot) > gap_max ||
-                      std::chrono::abs(wall - span.until) > gap_max;
-  if (is_new) span.from = wall;
-  span.until = std::max(wall, span.from);
-  return is_new;
-}
 
 Sighting Sighting::in_backups(std::string destination, std::string what) {
   return {.kind = Kind::backups, .where = std::move(destination), .detail = std::move(what)};
@@ -124,14 +85,6 @@ Verdict judge_new_history(const ClusterHistory& self, std::span<const Sighting> 
       verdict = {Verdict::Action::wait, describe(self, one)};
   }
   return verdict;
-}
-
-Verdict judge_running_history(const ClusterHistory& self, std::span<const Sighting> sightings) {
-  for (const Sighting& one : sightings) {
-    if (is_rival(self, one) && must_give_way(self, one.history))
-      return {Verdict::Action::abandon, describe(self, one)};
-  }
-  return {};
 }
 
 }  // namespace conclave::daemon

@@ -1,16 +1,16 @@
 #pragma once
 
 /// One cluster, never two. A bootstrap, a recovery and a rebuild each begin a *history*. None
-/// begins while there is a sign that the cluster lives, and if two have begun unseen, exactly
-/// one gives way when they meet. Pure.
+/// begins while there is a sign that the cluster lives, and meeting.h has the rule for two
+/// that have begun unseen. Pure.
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
-#include "base/core/duration.h"
-#include "daemon/cluster/members/history/uptime.h"
+#include "daemon/cluster/members/history/evidence.h"
 
 namespace conclave::daemon {
 
@@ -26,7 +26,7 @@ struct ClusterHistory {
   std::uint64_t voters = 1;
   bool has_leader = false;
   bool is_leader = false;
-  Uptime uptime = {};  ///< Empty for releases up to 0.4.0.
+  std::optional<HistoryEvidence> evidence = {};  ///< Releases up to 0.5.0 give none.
 };
 
 /// The result of looking in one place.
@@ -67,36 +67,13 @@ struct Verdict {
 
 /// Whether `self` may begin. Signs of life are a refusal, backups that are written, a server with a
 /// leader, a majority of a cluster's voters, and another successor. Of several successors that all
-/// wait, one may begin. Another cluster or datacenter is a sign only before a bootstrap.
+/// wait, one may begin. Another cluster or datacenter is a sign only before a bootstrap, and
+/// backups only after one, because clusters may share a destination.
 Verdict judge_new_history(const ClusterHistory& self, std::span<const Sighting> sightings);
-
-/// The latest span of a server's uptime.
-struct ServingSpan {
-  /// A longer time without a leader is a pause. So is a larger step of the wall clock, which is the
-  /// only trace of the time for which a VM was suspended.
-  static constexpr Nanos gap_max = std::chrono::seconds(10);
-
-  UptimeSpan span = {};
-  Nanos noted_at{};  ///< Boot time.
-
-  /// Returns whether a new span begins.
-  bool note_leader(Nanos boot, Nanos wall);
-};
-
-/// For a history that served when the other began. It covers restarts.
-inline constexpr Nanos history_head_start = std::chrono::minutes(15);
-/// Limits the weight of the distant past.
-inline constexpr Nanos history_lead_max = std::chrono::hours(24);
 
 /// Whether that server leads another history of the same cluster. It must not be in the Raft
 /// configuration of `self`.
 bool is_rival(const ClusterHistory& self, const Sighting& other);
-
-/// Whether a voter of `self` may go on. Of two histories, the one goes on that has served *alone*
-/// for longer since the younger began. Time in which both serve does not count, so both reach the
-/// same verdict, whenever they ask and whatever their clocks show. There is none while the elder's
-/// clock is before the younger's beginning: its correction may reveal a pause.
-Verdict judge_running_history(const ClusterHistory& self, std::span<const Sighting> sightings);
 
 /// The clause for Verdict::reason.
 std::string describe(const ClusterHistory& self, const Sighting& sign);

@@ -2,11 +2,12 @@
 
 /// Decides whether an agent follows a server of another epoch than its own. Pure.
 
-#include <algorithm>
 #include <cstdint>
 #include <map>
 
 #include "base/core/duration.h"
+#include "base/core/epoch.h"
+#include "daemon/cluster/members/history/meeting.h"
 
 namespace conclave::daemon {
 
@@ -16,6 +17,17 @@ struct AgentContact {
   bool has_tried = true;  ///< False from the start until the stored servers were asked.
 };
 
+/// Whether an agent of `epoch` moves forward if it follows that server, which has another epoch.
+/// `restored_at` is the highest LeaseReply::restored_at that the agent has seen; 0 = unknown.
+inline bool is_step_forward(const ClusterHistory& server, std::uint64_t epoch,
+                            std::uint64_t restored_at) {
+  if (recoveries_in(server.epoch) > recoveries_in(epoch)) return true;
+  if (restored_at == 0 || !server.evidence)
+    return recoveries_in(server.epoch) == recoveries_in(epoch);
+  return supersedes(server, epoch, restored_at - 1);
+}
+
+/// Decides when the agent takes such a step.
 class Takeover {
  public:
   /// If the agent's leader has worked beside the other history, it may be away this long, as for an
@@ -25,28 +37,18 @@ class Takeover {
   bool is_permitted(std::uint64_t epoch, AgentContact contact, Nanos now) {
     if (first_seen_.size() > epochs_max) first_seen_.clear();
     const Nanos first_seen = first_seen_.try_emplace(epoch, now).first->second;
-    return is_adrift(contact, now) ||
-           (contact.has_tried && !contact.works && contact.last <= first_seen);
+    return contact.has_tried && !contact.works &&
+           (contact.last <= first_seen || released_at_ > contact.last ||
+            now - contact.last >= patience);
   }
 
-  /// The agent's history seems to have ended, so it may even return to an earlier one.
-  bool is_adrift(AgentContact contact, Nanos now) const {
-    return contact.has_tried && !contact.works &&
-           (released_at_ > contact.last || now - std::max(contact.last, joined_at_) >= patience);
-  }
   /// One of the agent's servers has given way.
   void release(Nanos now) { released_at_ = now; }
-  /// The agent has started, or has changed its history.
-  void join(Nanos now) {
-    joined_at_ = now;
-    released_at_ = {};
-  }
 
  private:
   static constexpr std::size_t epochs_max = 64;  ///< Beyond this, all are forgotten.
 
   std::map<std::uint64_t, Nanos> first_seen_;
-  Nanos joined_at_{};
   Nanos released_at_{};
 };
 

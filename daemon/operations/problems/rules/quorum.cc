@@ -70,8 +70,19 @@ Cases no_leader(const Facts& facts) {
                   in_words(voters, voters.size())});
 }
 
+Cases two_histories(const Facts& facts) {
+  for (const NodeFacts& node : facts.nodes) {
+    if (node.other_histories.empty()) continue;
+    const auto& [address, reason] = *node.other_histories.begin();
+    return {{.values = {reason, shell_word(address)}}};
+  }
+  return {};
+}
+
 Cases foreign_server(const Facts& facts) {
   Cases cases;
+  // Emptying the servers of another history would leave this one's counters below theirs.
+  if (!two_histories(facts).empty()) return cases;
   for (const NodeFacts& node : facts.nodes) {
     std::vector<std::string> addresses;
     for (const auto& [address, reason] : node.foreign_servers) addresses.push_back(address);
@@ -295,6 +306,11 @@ constexpr Rule quorum_table[] = {
      "If the cluster has been rebuilt already, do neither, and join it. Services, jobs and backups "
      "are not checked until there is a leader.",
      "systemctl start conclave-server", Audience::anyone},
+    {"two_histories", Severity::critical, Kind::cluster, two_histories,
+     "Two histories of this cluster run, so a lock can have a holder in each: {1}.",
+     "Choose the one to keep; the writes of the other are not merged. This command keeps the "
+     "history that answers here. To keep the other, run `conclave doctor` on one of its servers.",
+     "conclave operator retire-history {2}"},
     {"foreign_server", Severity::critical, Kind::node, foreign_server,
      "{0} is set up to form one cluster with {1}, but they are separate clusters, so a lock can "
      "have a holder in each: {2}.",

@@ -5,6 +5,7 @@
 #include "api/codec/writer.h"
 #include "api/model/operator.h"
 #include "api/rest/respond.h"
+#include "daemon/cluster/members/history/guard.h"
 #include "daemon/ports/http/handlers.h"
 #include "daemon/ports/http/read.h"
 
@@ -52,6 +53,19 @@ Task<api::Response> servers::transfer_leader(ServerContext* context, Requester,
   const auto transferred = co_await context->cluster.transfer_leadership(id);
   if (!transferred) co_return api::text_response(500, transferred.error().message);
   co_return api::json_response(R"({"Success":true})");
+}
+
+Task<api::Response> servers::retire_history(ServerContext* context, Requester, api::Request request,
+                                            std::string) {
+  const std::string address(request.parameter("address").value_or(""));
+  const bool is_dry_run = request.method != api::Method::post;
+  if (address.empty())
+    co_return api::text_response(400, "Missing ?address with a server of the history to retire");
+  if (request.audit != nullptr && !is_dry_run)
+    request.audit->changes.push_back({"server.retire", address});
+  const auto report = co_await context->history.retire(address, is_dry_run);
+  if (!report) co_return api::error_response(report.error());
+  co_return api::json_response(api::to_json(*report));
 }
 
 }  // namespace conclave::daemon

@@ -76,13 +76,15 @@ class OneHistory(unittest.TestCase):
         other.start()
         self.becomes(lambda: problem(other, "foreign_server"), "doctor does not tell")
 
-    def test_a_bootstrap_waits_while_its_backups_are_written(self) -> None:
+    def test_a_bootstrap_only_warns_of_the_backups_of_another_cluster(self) -> None:
         folder = self.enterContext(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
         first, second = (self.add(name, "-bootstrap") for name in ("first", "second"))
         first.extra = second.extra = {"backup": {"destination": folder}}
         first.start()
         self.becomes(lambda: first.run("backup", "now").returncode == 0, "there is no backup")
-        self.stays_out(second.start(wait=False), f"the backups in {folder}")
+        self.serves(second.start(wait=False))
+        self.assertIn(f"the backups in {folder}", second.log())
+        second.stop()
         first.stop()
 
     def test_one_of_three_successors_serves_even_after_restarts(self) -> None:
@@ -103,47 +105,56 @@ class OneHistory(unittest.TestCase):
         loser.stop()
         self.stays_out(loser.start(wait=False), "another successor")
 
-    def test_of_two_serving_successors_the_newcomer_stops_when_they_meet(self) -> None:
-        first, second = self.successors(self.add("lost", "-bootstrap").start(), "a", "b")
-        for server in (first, second):
-            self.serves(server.start(wait=False))
-        second.stop()
-        second.arguments = joining(first)
+    def used_and_unused_successor(self) -> tuple[Server, Server]:
+        """The unused one is stopped, and meets the other at its next start."""
+        unused, used = self.successors(self.add("lost", "-bootstrap").start(), "a", "b")
+        self.becomes(unused.start(wait=False).known_leader, "it does not begin")
+        unused.stop()
+        self.serves(used.start(wait=False))
+        unused.arguments = joining(used)
+        return used, unused
+
+    def test_of_two_successors_the_unused_one_stops_when_they_meet(self) -> None:
+        first, second = self.used_and_unused_successor()
         self.stays_out(second.start(wait=False), "another successor")
         self.becomes(lambda: second.get("/v1/kv/who?stale").status >= 500, "it serves stale reads")
         self.serves(first)
 
-    def test_servers_that_have_joined_a_successor_give_way_with_it(self) -> None:
+    def test_an_unused_successor_stops_beside_a_used_original(self) -> None:
+        original = self.add("original", "-bootstrap").start()
+        (rebuilt,) = self.successors(original, "rebuilt")
+        self.becomes(rebuilt.start(wait=False).known_leader, "it does not begin")
+        rebuilt.stop()
+        self.serves(original.start())
+        self.stays_out(rebuilt.start(wait=False), "its history was unused")
+        self.serves(original)
+
+    def retire(self, kept: Server, other: Server) -> None:
+        self.becomes(lambda: kept.run("operator", "retire-history", "-yes",
+                                      other.rpc_address).returncode == 0, "it is not retired")
+        self.stays_out(other, "an operator has retired")
+
+    def test_servers_that_have_joined_a_successor_are_retired_with_it(self) -> None:
         original = self.add("original", "-bootstrap").start()
         (rebuilt,) = self.successors(original, "rebuilt")
         self.serves(original.start())
-        rebuilt.arguments = [FORCE]
+        original.stop()
         self.serves(rebuilt.start(wait=False))
-        servers = [rebuilt, *(self.add(name, FORCE, *joining(rebuilt)).start() for name in "ab")]
+        servers = [rebuilt, *(self.add(name, *joining(rebuilt)).start() for name in "ab")]
 
         def voters(server: Server) -> int:
             answer = server.get("/v1/operator/raft/configuration?stale")
             listed = answer.json()["Servers"] if answer.status == 200 else []
             return sum(one["Voter"] for one in listed)
         self.becomes(lambda: all(voters(one) == 3 for one in servers), "it does not grow")
-        for server in (*servers, original):
-            server.stop()
-        self.serves(original.start())
-        # The last one can be found only through a server that has given way already.
-        for group in (servers[:2], servers[2:]):
-            for server in reversed(group):
-                server.arguments = []
-                server.start(wait=False)
-            for server in group:
-                self.stays_out(server, "leads the original cluster")
+        servers[2].stop()
+        self.retire(original.start(), rebuilt)
+        self.stays_out(servers[1], "an operator has retired")
+        self.retire(original, servers[2].start(wait=False))
         self.serves(original)
 
     def test_a_server_that_is_about_to_restart_obeys_sigterm(self) -> None:
-        first, second = self.successors(self.add("lost", "-bootstrap").start(), "a", "b")
-        for server in (first, second):
-            self.serves(server.start(wait=False))
-        second.stop()
-        second.arguments = joining(first)
+        _, second = self.used_and_unused_successor()
         process = second.start(wait=False).process
         eventually(lambda: "shutdown complete" in process.output(), "it does not give way",
                    self.cluster, pause_s=0.002)
@@ -166,8 +177,8 @@ class OneHistory(unittest.TestCase):
         self.serves(successor.start(wait=False))
         self.becomes(lambda: "stays with its leader" in agent.log(), "it is not refused")
         self.assertEqual(agent.get("/v1/kv/who?raw").text(), "agent")
-        self.becomes(lambda: problem(original, "foreign_server") and
-                     problem(successor, "foreign_server"), "doctor does not tell")
+        self.becomes(lambda: problem(original, "two_histories") and
+                     problem(successor, "two_histories"), "doctor does not tell")
         self.becomes(lambda: FORCE in successor.run("operator", "confirm-recovery").stderr,
                      "the recovery can be confirmed")
         self.assertEqual(successor.run("operator", "confirm-recovery", FORCE).returncode, 0)
@@ -188,7 +199,7 @@ class OneHistory(unittest.TestCase):
         self.serves(original.start())
         successor.stop()
         successor.arguments = []
-        self.stays_out(successor.start(wait=False), "leads the original cluster")
+        self.retire(original, successor.start(wait=False))
         agent_reads("original")
 
 

@@ -81,6 +81,7 @@ class Recovery(unittest.TestCase):
             member.start(wait=False)
         cluster.wait_for_voters(*(member.node for member in cluster.members))
         cluster.write("with-three", "again", lost[0])
+        self.assertNotIn("foreign_server", survivor.get("/v1/operator/problems").text())
         for member in cluster.members:
             self.check_filled(member, session)
 

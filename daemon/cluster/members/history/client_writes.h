@@ -1,0 +1,12 @@
+#pragma once
+
+/// Tells the writes of clients from the commands that a cluster without any client proposes. Pure.
+
+#include "daemon/core/command/command.h"
+
+namespace conclave::daemon {
+
+/// A kind of command that is not known to be the servers' own counts as a client's.
+bool is_client_write(const Command& command);
+
+}  // namespace conclave::daemon

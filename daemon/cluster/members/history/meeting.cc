@@ -1,0 +1,75 @@
+#include "daemon/cluster/members/history/meeting.h"
+
+#include <algorithm>
+#include <optional>
+#include <tuple>
+
+#include "base/core/epoch.h"
+
+namespace conclave::daemon {
+namespace {
+
+bool is_earlier(const ClusterHistory& one, const ClusterHistory& other) {
+  // One runs on a copied disk. A side with several voters cannot tell it from a server of its own.
+  if (one.epoch == other.epoch)
+    return std::tie(one.voters, one.address) < std::tie(other.voters, other.address);
+  const auto rank = [](const ClusterHistory& history) {
+    return std::tuple(recoveries_in(history.epoch),
+                      history.evidence.value_or(HistoryEvidence{}).restored_at, history.epoch);
+  };
+  return rank(one) < rank(other);
+}
+
+/// Empty if the rebuilt server is not among them.
+HistoryEvidence evidence_of_rebuild(Side side) {
+  for (const ClusterHistory& server : side) {
+    if (server.evidence && server.evidence->fork) return *server.evidence;
+  }
+  return {};
+}
+
+bool is_before(const LastWrite& write, const HistoryFork& fork) {
+  return write.index <= fork.index && (fork.term == 0 || write.term <= fork.term);
+}
+
+/// `period`: how long ago the other history began.
+Use use_by(const HistoryEvidence& server, const std::optional<HistoryFork>& fork, Nanos period) {
+  const auto is_recent = [&](Nanos time) { return time != Nanos{} && server.now - time < period; };
+  if (is_recent(server.served_agent_at)) return Use::used;
+  if (!server.last_write) return Use::in_doubt;
+  if (!fork || !is_before(*server.last_write, *fork))
+    return is_recent(server.last_write->time) ? Use::used : Use::in_doubt;
+  return server.lists_agent || server.allows_split_brain ? Use::in_doubt : Use::unused;
+}
+
+}  // namespace
+
+Use use_of(Side side, Side other) {
+  std::optional<HistoryFork> fork = evidence_of_rebuild(side).fork;
+  Nanos period = Nanos::max();
+  if (is_earlier(side.front(), other.front())) {
+    const HistoryEvidence rebuild = evidence_of_rebuild(other);
+    if (!rebuild.fork || rebuild.began_at == Nanos{}) return Use::in_doubt;
+    if (rebuild.fork->epoch == side.front().epoch) fork = rebuild.fork;
+    period = rebuild.now - rebuild.began_at;
+  }
+  Use use = Use::unused;
+  for (const ClusterHistory& server : side) {
+    if (server.stage == ClusterHistory::Stage::abandoned) continue;
+    use = std::max(use, server.evidence ? use_by(*server.evidence, fork, period) : Use::in_doubt);
+  }
+  return use;
+}
+
+bool must_stop(Side own, Side other) {
+  if (use_of(own, other) != Use::unused) return false;
+  // NOLINTNEXTLINE(readability-suspicious-call-argument): this is the view of the other side.
+  return is_earlier(own.front(), other.front()) || use_of(other, own) == Use::used;
+}
+
+bool supersedes(const ClusterHistory& server, std::uint64_t epoch, std::uint64_t revision) {
+  if (!server.evidence || server.evidence->restored_at <= revision) return false;
+  return recoveries_in(server.epoch) >= recoveries_in(epoch) || server.evidence->is_successor;
+}
+
+}  // namespace conclave::daemon
