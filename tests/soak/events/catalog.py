@@ -17,6 +17,7 @@ import events.outages
 import events.processes
 import events.quotas
 import events.restores
+import events.rivals
 import events.security
 import events.services
 import events.settings

@@ -4,7 +4,7 @@ the mistake's name, unless the row says why the cell has no meaning, or which ev
 import dataclasses
 
 from events.event import ALL_KEYSPACES
-from mistakes import data, hosts, rebuilds, routine, secrets
+from mistakes import data, hosts, rebuilds, retirement, routine, secrets
 from mistakes.runbook import Runbook
 
 MISTAKES = {
@@ -54,6 +54,8 @@ TABLE = {
         "interrupted": SameAs("downgrade-after-restores")}),
     "lost-quorum": Row(rebuilds.LostQuorum, "operator rebuild", REPLACING),
     "lost-cluster": Row(rebuilds.LostCluster, "operator rebuild", REPLACING),
+    "retirement": Row(retirement.Retirement, "operator retire-history",
+                      {**SECURED, "unless": "previous"}, {"beside": SameAs("healed-used")}),
     "drill": Row(rebuilds.Drill, "operator rebuild", BACKED_UP),
     "restore": Row(data.Restore, "restore", REPLACING),
     "part": Row(data.Part, "restore", BACKED_UP),
