@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
-#include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -16,7 +15,6 @@
 #include <vector>
 
 #include "base/core/text.h"
-#include "base/run/process.h"
 
 namespace conclave {
 namespace {
@@ -42,15 +40,6 @@ std::map<pid_t, Kin> read_kin() {
       all[static_cast<pid_t>(*pid)] = kin;
   }
   return all;
-}
-
-bool process_ignores_hangups(pid_t pid) {
-  std::ifstream status("/proc/" + std::to_string(pid) + "/status");
-  std::uint64_t ignored = 0;
-  for (std::string word; status >> word;) {
-    if (word == "SigIgn:") status >> std::hex >> ignored;
-  }
-  return (ignored >> (SIGHUP - 1) & 1) != 0;
 }
 
 /// `target` is a PID or a negated group. EPERM means that it exists and belongs to another user.
@@ -99,23 +88,30 @@ std::set<pid_t> ProcessFamily::orphans() const {
   std::set<pid_t> found = children_of(parent_.pid);
   std::erase_if(found, [this](pid_t pid) {
     const pid_t group = ::getpgid(pid);
-    return parent_.other_children.contains(pid) || ::getsid(pid) != ::getsid(0) ||
+    return parent_.other_children.contains(pid) || daemons_.contains(pid) ||
+           ::getsid(pid) != ::getsid(0) ||
            (group == parent_.group ? !parent_.shares_group
                                    : parent_.other_children.contains(group));
   });
   return found;
 }
 
-std::set<pid_t> ProcessFamily::background_processes() const {
-  std::set<pid_t> found = orphans();
-  // If we run under nohup ourselves, every descendant ignores SIGHUP.
-  if (!ignores_hangups()) std::erase_if(found, process_ignores_hangups);
-  return found;
+void ProcessFamily::exclude(pid_t daemon) {
+  const pid_t group = ::getpgid(daemon);
+  daemons_.insert(daemon);
+  daemon_groups_.insert(group);
+  if (groups_.erase(group) > 0) {
+    for (const auto& [pid, kin] : read_kin()) {
+      if (kin.group == group) processes_.insert(pid);
+    }
+  }
+  processes_.erase(daemon);
+  for (const pid_t pid : descendants_of(daemon)) processes_.erase(pid);
 }
 
 void ProcessFamily::add(pid_t pid) {
   const pid_t group = ::getpgid(pid);
-  if (group == parent_.group) {
+  if (group == parent_.group || (group > 1 && daemon_groups_.contains(group))) {
     processes_.insert(pid);
   } else if (group > 1) {
     groups_.insert(group);
@@ -124,6 +120,7 @@ void ProcessFamily::add(pid_t pid) {
 
 /// Follows processes that have left the shared group, and adds new orphans.
 void ProcessFamily::refresh() {
+  std::erase_if(daemons_, [](pid_t pid) { return ::getpgid(pid) < 0; });
   for (const pid_t pid : std::exchange(processes_, {})) {
     if (pid == command_ || ::getsid(pid) == ::getsid(0)) add(pid);
   }

@@ -22,7 +22,7 @@ struct FamilyParent {
   pid_t pid = 0;  ///< This process or its parent; 0 = orphans are not looked for.
   pid_t group = 0;
   bool shares_group = false;  ///< The command starts in `group`.
-  /// Descendants that do not belong to the command. Neither do the groups that they lead.
+  /// Descendants that do not belong to the command, and their groups.
   std::set<pid_t> other_children;
 };
 
@@ -40,11 +40,15 @@ class ProcessFamily {
   bool is_any_left();
   /// True if the remaining processes have exited, but their parents do not reap them. Scans /proc.
   bool has_only_zombies() const;
-  /// Returns the orphans that the parent has inherited, except those that were started with nohup.
-  std::set<pid_t> background_processes() const;
+  /// Returns the members that the parent has inherited.
+  std::set<pid_t> orphans() const;
+  /// Takes an orphan and its descendants out of the family. The rest of its group is then tracked
+  /// process by process.
+  void exclude(pid_t daemon);
+  /// Whether some members are in a group with other processes.
+  bool shares_a_group() const { return parent_.shares_group || !daemon_groups_.empty(); }
 
  private:
-  std::set<pid_t> orphans() const;
   void add(pid_t pid);
   void refresh();
   void signal_members(int in_shared_group, int in_other_groups);
@@ -52,7 +56,9 @@ class ProcessFamily {
   pid_t command_;
   FamilyParent parent_;
   std::set<pid_t> groups_;
-  std::set<pid_t> processes_;  ///< The members in the parent's group.
+  std::set<pid_t> processes_;  ///< The members in the group of the parent or of a daemon.
+  std::set<pid_t> daemons_;
+  std::set<pid_t> daemon_groups_;
 };
 
 }  // namespace conclave

@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <chrono>
 #include <csignal>
+#include <cstdint>
 
 #include "base/run/clock.h"
 #include "base/run/process_family.h"
@@ -19,6 +20,16 @@ namespace {
 
 /// Poll interval; short because the timeout of poll() does not advance while the host is suspended.
 constexpr int watchdog_poll_ms = 50;
+
+struct WatchdogMessage {
+  Nanos deadline{};
+  std::int64_t daemon = 0;  ///< A PID to exclude; 0 = the message is a new deadline.
+};
+
+void tell_watchdog(const Descriptor& leash, WatchdogMessage message) {
+  // The write fails harmlessly if the group, and therefore the watchdog, has exited.
+  [[maybe_unused]] const auto written = ::write(leash.get(), &message, sizeof message);
+}
 
 /// Runs in the forked child, so it may take no lock except the allocator's, which is fork-safe.
 [[noreturn]] void keep_watch(const Clock& clock, int leash, Nanos deadline, Nanos grace,
@@ -35,13 +46,17 @@ constexpr int watchdog_poll_ms = 50;
   parent.other_children.insert(::getpid());
   for (ProcessFamily family(group, parent); family.is_any_left();) {
     // Once the parent is dead, an orphan in a shared group can no longer be recognised.
-    if (input.fd < 0 && parent.shares_group) family.send_signal(0);
+    if (input.fd < 0 && family.shares_a_group()) family.send_signal(0);
     if (::poll(&input, 1, watchdog_poll_ms) <= 0) {
       if (clock.boot_now() < deadline) continue;
       family.send_signal(SIGKILL);
       break;
     }
-    if (::read(STDIN_FILENO, &deadline, sizeof deadline) > 0) continue;
+    if (WatchdogMessage message; ::read(STDIN_FILENO, &message, sizeof message) > 0) {
+      if (message.daemon == 0) deadline = message.deadline;
+      if (message.daemon != 0) family.exclude(static_cast<pid_t>(message.daemon));
+      continue;
+    }
     family.send_signal(SIGTERM);
     deadline = std::min(deadline, clock.boot_now() + grace);
     input.fd = -1;
@@ -65,9 +80,10 @@ Result<Watchdog> Watchdog::start(Nanos deadline, Nanos grace, FamilyParent paren
 }
 
 void Watchdog::extend_deadline(Nanos deadline) const {
-  // The write fails harmlessly if the group, and therefore the watchdog, has exited.
-  [[maybe_unused]] const auto written = ::write(leash_.get(), &deadline, sizeof deadline);
+  tell_watchdog(leash_, {.deadline = deadline});
 }
+
+void Watchdog::exclude(pid_t daemon) const { tell_watchdog(leash_, {.daemon = daemon}); }
 
 Watchdog::~Watchdog() {
   if (!leash_) return;

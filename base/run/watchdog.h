@@ -25,6 +25,8 @@ class Watchdog {
   int leash() const { return leash_.get(); }
   /// Moves the deadline. Requires: the group's leader has been started.
   void extend_deadline(Nanos deadline) const;
+  /// Calls ProcessFamily::exclude() in the watchdog.
+  void exclude(pid_t daemon) const;
   /// Stops the watchdog without signalling the group.
   ~Watchdog();
   Watchdog(Watchdog&&) noexcept = default;

@@ -7,10 +7,15 @@
 
 #include <array>
 #include <chrono>
+#include <fstream>
 #include <iostream>
+#include <set>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "base/core/assert.h"
+#include "base/core/printable.h"
 #include "base/run/clock.h"
 #include "cli/commands/reporter.h"
 
@@ -26,6 +31,27 @@ void print_wrapper_notice(std::string_view sentence) {
   Reporter(std::cerr).say(LogLevel::warn, sentence);
 }
 
+/// Names the programs without their arguments, which may hold secrets.
+void explain_background_wait(const std::set<pid_t>& processes) {
+  std::vector<std::string> names;
+  for (const pid_t pid : processes) {
+    std::string program;
+    std::getline(std::ifstream(fmt::format("/proc/{}/comm", pid)), program);
+    names.push_back(fmt::format("{} ({})", pid, printable(program)));
+  }
+  print_wrapper_notice(fmt::format(
+      "waiting for the command's background processes [{}]. Start a daemon with setsid -f, or "
+      "pass -ignore-background to finish when the command exits.",
+      fmt::join(names, ", ")));
+}
+
+/// The group of a daemon that an earlier command has left may have no leader any more.
+std::set<pid_t> descendants_and_their_groups() {
+  std::set<pid_t> found;
+  for (const pid_t pid : descendants_of(::getpid())) found.insert({pid, ::getpgid(pid)});
+  return found;
+}
+
 }  // namespace
 
 ChildCommand::ChildCommand(Loop& loop, Condition& changed) : loop_(loop), changed_(changed) {
@@ -39,11 +65,12 @@ Result<void> ChildCommand::start(ProcessOptions options, const Supervision& supe
   supervision_ = supervision;
   shares_group_ = has_terminal_ && !supervision.intercepts_keys && can_list_children();
   if (shares_group_ || supervision.awaits_background) ::prctl(PR_SET_CHILD_SUBREAPER, 1);
-  FamilyParent parent{::getpid(), ::getpgrp(), shares_group_, descendants_of(::getpid())};
+  FamilyParent parent{::getpid(), ::getpgrp(), shares_group_, descendants_and_their_groups()};
   CONCLAVE_TRY_ASSIGN(
       Watchdog watchdog,
       Watchdog::start(supervision.deadline.value_or(Nanos::max()), supervision.grace, parent));
   parent.other_children.insert(watchdog.pid());
+  if (supervision.awaits_background) nohup_.prepare(options);
   options.capture_output = false;
   options.own_group = !shares_group_;
   // A program that catches SIGTTOU, such as top, would fail with EINTR before it gets the terminal.
@@ -55,6 +82,7 @@ Result<void> ChildCommand::start(ProcessOptions options, const Supervision& supe
   family_.emplace(pid(), std::move(parent));
   if (has_terminal_ && !shares_group_) terminal_.emplace(pid());
   runs_ = is_working_ = true;
+  has_finished_ = false;
   kill_at_ = Nanos::max();
   loop_.spawn("child", wait());
   return {};
@@ -78,16 +106,24 @@ Task<void> ChildCommand::wait() {
 }
 
 Task<void> ChildCommand::await_background() {
-  const Nanos explain_at = system_clock().boot_now() + long_family_wait;
+  const Nanos exited_at = system_clock().boot_now();
   for (bool is_explained = false; kill_at_ == Nanos::max() && !was_interrupted_;) {
+    const Nanos waited = system_clock().boot_now() - exited_at;
+    // At first, the exit may be the response to a signal that this process has yet to handle.
+    has_finished_ = waited >= family_poll_interval;
     reap_orphans();
-    const std::set<pid_t> left = family_->background_processes();
-    if (!family_->is_any_left() || (left.empty() && can_list_children())) co_return;
-    if (system_clock().boot_now() >= explain_at && !std::exchange(is_explained, true)) {
-      print_wrapper_notice(fmt::format(
-          "waiting for the command's background processes [{}]. Start a daemon with setsid.",
-          fmt::join(left, " ")));
+    std::set<pid_t> left;
+    for (const pid_t orphan : family_->orphans()) {
+      if (!nohup_.was_started_with_nohup(orphan)) {
+        left.insert(orphan);
+      } else if (has_finished_) {
+        family_->exclude(orphan);
+        watchdog_->exclude(orphan);
+      }
     }
+    if (!family_->is_any_left() || (left.empty() && can_list_children())) co_return;
+    if (waited >= long_family_wait && !std::exchange(is_explained, true))
+      explain_background_wait(left);
     co_await changed_.wait_for(is_explained ? long_family_wait : family_poll_interval);
   }
 }

@@ -13,6 +13,7 @@
 #include "base/run/process.h"
 #include "base/run/process_family.h"
 #include "base/run/watchdog.h"
+#include "cli/commands/child_nohup.h"
 #include "cli/commands/child_signals.h"
 #include "cli/commands/child_terminal.h"
 
@@ -22,7 +23,8 @@ struct Supervision {
   /// The Watchdog kills the command at this time (Clock::boot_now()); nullopt = it has no lease.
   std::optional<Nanos> deadline;
   Nanos grace{};  ///< Between SIGTERM and SIGKILL, if this process is killed.
-  /// The work includes the background processes that the command leaves behind.
+  /// The work includes the background processes that the command leaves behind, except daemons:
+  /// those that have left the session, or were started with nohup.
   bool awaits_background = false;
   /// Ctrl-C reaches only this process, until the command uses the terminal. See ChildTerminal.
   bool intercepts_keys = false;
@@ -46,6 +48,8 @@ class ChildCommand {
   bool runs() const { return runs_; }
   /// The command runs, or a background process that is waited for.
   bool is_working() const { return is_working_; }
+  /// The command has exited by itself, and its background processes were waited for.
+  bool has_finished() const { return has_finished_; }
   /// Of the last one that has ended.
   const Result<ProcessResult>& result() const { return result_; }
   pid_t pid() const { return process_->pid(); }
@@ -83,12 +87,14 @@ class ChildCommand {
   std::optional<Process> process_;
   std::optional<ProcessFamily> family_;
   std::optional<Watchdog> watchdog_;
+  NohupDetector nohup_;
   std::optional<ChildTerminal> terminal_;  ///< While it runs on a terminal, in its own group.
   Result<ProcessResult> result_;
   Nanos kill_at_ = Nanos::max();
   bool shares_group_ = false;
   bool runs_ = false;
   bool is_working_ = false;
+  bool has_finished_ = false;
   bool was_interrupted_ = false;
 };
 

@@ -116,6 +116,7 @@ const DeclaredCommand elect_command(named_wrapper({
     .flags = {{"value", false, "value to publish while leader, such as an address"},
               {"timeout", false, "give up if not elected within this time, e.g. 10s [0s: never]"},
               grace_flag,
+              ignore_background_flag,
               {"follow", true, "watch the election and print each leader's value"},
               {"shell", true,
                "run the command with $SHELL or /bin/sh, unless it follows -- [true]"},

@@ -30,6 +30,7 @@ Result<RunOptions> read_run_options(const ParsedFlags& flags, const Terminal& te
   CONCLAVE_TRY_ASSIGN(CommandLine command, read_command_line(flags, terminal));
   RunOptions options{.command = std::move(command), .grace = default_grace};
   options.passes_interrupt = options.command.is_literal;
+  options.awaits_background = !flags.is_on(ignore_background_flag.name);
   if (const auto text = flags.value(grace_flag.name)) {
     CONCLAVE_TRY_ASSIGN(options.grace, in_context("-grace", parse_duration(*text)));
     if (options.grace < Nanos{} || options.grace > grace_max)
@@ -178,7 +179,12 @@ Task<LeasedCommand::End> LeasedCommand::supervise() {
   while (child_.is_working() && !stopping_ && lost_because_.empty()) {
     co_await changed_.wait_for(server_wait_max);
   }
+  const bool has_finished = child_.has_finished();
   co_await sleep_for(loop_, signal_time);
+  if (has_finished && stopping_ && child_.is_working()) {
+    reporter_.say(LogLevel::warn,
+                  "stopping the command's background processes. The command's own result counts.");
+  }
   if (!child_.is_working() && lost_because_.empty()) {
     print_step("Child terminated, releasing lock");
   } else {
@@ -202,7 +208,7 @@ Task<LeasedCommand::End> LeasedCommand::supervise() {
   }
   stopping_ = stopping_ || child_.was_interrupted();
   if (!lost_because_.empty()) co_return End::lost;
-  co_return stopping_ ? End::stopped : End::by_itself;
+  co_return stopping_ && !has_finished ? End::stopped : End::by_itself;
 }
 
 bool LeasedCommand::may_pass(const Error& error) const {

@@ -30,6 +30,8 @@ inline constexpr Nanos unlimited_time = std::chrono::years(100);
 
 inline const FlagSpec grace_flag = {
     "grace", false, "time between SIGTERM and SIGKILL when the command is stopped [5s]"};
+inline const FlagSpec ignore_background_flag = {
+    "ignore-background", true, "finish when the command exits; its background processes go on"};
 
 struct RunOptions {
   CommandLine command;
@@ -46,7 +48,7 @@ struct RunOptions {
   bool drops_input = false;       ///< The command does not get our standard input.
   bool prints_steps = false;
 };
-/// Reads COMMAND and -grace. Requires: there is a NAME.
+/// Reads COMMAND, -grace and -ignore-background. Requires: there is a NAME.
 Result<RunOptions> read_run_options(const ParsedFlags& flags, const Terminal& terminal,
                                     Nanos default_grace = child_grace);
 
@@ -102,6 +104,7 @@ class LeasedCommand {
   /// Renews the lease from now on, until the next run() ends.
   Task<void> hold(Lease lease);
 
+  /// A command has ended `by_itself` even if a signal has then stopped its background processes.
   enum class End : std::uint8_t { by_itself, stopped, lost };
   /// Runs the command, under the lease if hold() was called. Fails if it could not be started. The
   /// caller must release the lease afterwards, unless it was lost.

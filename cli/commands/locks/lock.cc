@@ -48,7 +48,8 @@ Result<LockOptions> read_options(const ParsedFlags& flags, const Terminal& termi
   options.run.drops_input = !options.run.command.is_literal && !flags.is_on("pass-stdin");
   options.run.prints_steps = flags.is_on("verbose");
   // The form that Consul's tool has too returns when the command itself has exited.
-  options.run.awaits_background = flags.is_on("fair") || options.run.command.is_literal;
+  if (!flags.is_on("fair") && !options.run.command.is_literal)
+    options.run.awaits_background = false;
   options.child_exit_code = flags.is_on("child-exit-code");
   if (flags.is_on("fair")) CONCLAVE_TRY(read_fair_options(flags, options));
   for (const std::string name : fair_flags) {
@@ -110,6 +111,7 @@ const DeclaredCommand lock_command(named_wrapper({
           "with -fair: if this host fails, the lock is released after this time [20s]"},
          conflict_exit_flag,
          grace_flag,
+         ignore_background_flag,
          {"shell", true, "run the command with $SHELL or /bin/sh, unless it follows -- [true]"},
          {"pass-stdin", true, "pass standard input to a command that is given without --"},
          {"verbose", true, "print each step"}},

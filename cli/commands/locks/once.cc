@@ -286,6 +286,7 @@ const DeclaredCommand once_command(named_wrapper({
          {"label", false, "this host's name in the list of runs [the agent's node]"},
          conflict_exit_flag,
          grace_flag,
+         ignore_background_flag,
          {"verbose", true, "print why the command was not run, as on a terminal"},
          {"list", true, "show the last run of each job, or the last runs of NAME"},
          {"forget", true, "delete job NAME and its runs, so it no longer counts missed periods"}},

@@ -154,6 +154,7 @@ const DeclaredCommand queue_take_command(named_wrapper({
   and standard error says how many attempts failed.)",
     .flags = {{"all", true, "keep taking tasks until the queue is empty"},
               grace_flag,
+              ignore_background_flag,
               {"lease", false, "if this host fails, the task is redelivered after this time [30s]"},
               {"shell", true,
                "run the command with $SHELL or /bin/sh, unless it follows -- [true]"},

@@ -1,2 +1,3 @@
 conclave_process_test(NAME wrappers_reports SCRIPT reports_test.py OWN_NETWORK TIMEOUT 900)
+conclave_process_test(NAME wrappers_daemons SCRIPT daemons_test.py OWN_NETWORK TIMEOUT 900)
 conclave_process_test(NAME wrappers_journal SCRIPT journal_test.py)

@@ -176,6 +176,14 @@ class InScripts(WrapperTest):
         self.assert_says(f"{quiet} exec {line} sh -c 'setsid {quiet} nohup {quiet}'", 0, "")
         self.finish()
 
+    def test_a_task_does_not_wait_for_the_children_of_an_earlier_daemon(self) -> None:
+        child = "env --default-signal --unset=_ sh work child"
+        for task in (f"nohup sh -c 'sh work gate; {child} &' >/dev/null 2>&1 &",
+                     "touch gate.finish; until [ -s child.pid ]; do sleep 0.1; done"):
+            self.server.put("/v1/queue/two", task)
+        self.assertEqual(self.shell("conclave queue take -all two -- sh")[0], 0)
+        self.assertTrue(is_running(int(self.words_in("child.pid")[0])))
+
     @for_each(*HOLDERS)
     def test_a_process_that_cannot_be_killed_keeps_the_lock(self, line: str) -> None:
         other = "setpriv --reuid=65534"
@@ -440,6 +448,14 @@ class OnATerminal(WrapperTest):
             self.assertEqual(
                 self.terminal(f"conclave locks release {self.name}\n{word}").prompt(), code)
         self.assertEqual((holder.prompt(), is_running(worker)), (125, False))
+
+    @for_each(*LOCKS)
+    def test_a_lost_lock_spares_a_daemon_beside_the_work(self, line: str) -> None:
+        holder = self.terminal(f"{line} sh -c 'nohup {self.work}-daemon & {self.work} &'")
+        holder.expect("-ignore-background")
+        pids = self.worker(), int(self.words_in(f"{self.name}-daemon.pid")[0])
+        self.assert_says(f"conclave locks release {self.name}", 0, "Released")
+        self.assertEqual((holder.prompt(), *map(is_running, pids)), (125, False, True))
 
     @for_each(*OURS)
     def test_the_help_is_short_and_begins_with_an_example(self, line: str) -> None:

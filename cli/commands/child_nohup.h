@@ -1,0 +1,39 @@
+#pragma once
+
+/// Recognises the processes that were started with nohup. nohup only ignores SIGHUP, and many
+/// servers undo that, so each of three traces counts:
+///
+///   - the process ignores SIGHUP, and this process does not;
+///   - its variable `_` names nohup. bash and zsh set that variable, and dash does not;
+///   - fanotify has reported that it executed nohup. That needs CAP_SYS_ADMIN and Linux 5.15.
+///
+/// Redirected output, a handler for SIGHUP or a listening socket prove nothing: background work
+/// that needs its lock has them too.
+
+#include <sys/types.h>
+
+#include <map>
+
+#include "base/run/file.h"
+#include "base/run/process.h"
+
+namespace conclave::cli {
+
+/// Destroy it after the lock is released: closing a fanotify group waits for an RCU grace period.
+class NohupDetector {
+ public:
+  /// Call it before each command starts. If this process runs under nohup, it resets `_` for the
+  /// command, whose descendants would all inherit that trace.
+  void prepare(ProcessOptions& command);
+
+  bool was_started_with_nohup(pid_t pid);
+
+ private:
+  void read_executions();
+
+  Descriptor executions_;  ///< The fanotify group, if there is one.
+  /// The processes of our session that have executed nohup. A pidfd shows that a PID was reused.
+  std::map<pid_t, Descriptor> pidfds_;
+};
+
+}  // namespace conclave::cli
