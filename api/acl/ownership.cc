@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/model/agentless.h"
+#include "api/model/replica_ids.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 
@@ -54,6 +55,23 @@ bool may_use_check_id(const Grant& grant, const Owners& owners, const Claim& cla
          may_use_id(grant, owners, claim, given.substr(default_check_id_prefix.size()));
 }
 
+bool begins_with_word(std::string_view text, std::string_view word) {
+  if (word.empty() || !equal_ignoring_case(text.substr(0, word.size()), word)) return false;
+  return text.size() == word.size() ||
+         (!is_letter(text[word.size()]) && !is_digit(text[word.size()]));
+}
+
+/// Whether the ID has the form of a default check ID, for an instance that is not the claim's.
+bool names_another_instance(const Claim& claim, std::string_view check_id) {
+  if (claim.id.empty() || !to_lower_ascii(check_id).starts_with(default_check_id_prefix))
+    return false;
+  const std::string_view named = check_id.substr(default_check_id_prefix.size());
+  const std::string_view shared = shared_id_of(claim.id);
+  const bool is_of_same_replica = named.ends_with(claim.id.substr(shared.size()));
+  return !begins_with_word(named, is_of_same_replica ? shared : std::string_view(claim.id)) &&
+         !begins_with_word(named, claim.service);
+}
+
 std::unexpected<Error> taken_id(const std::string& kind, const std::string& id) {
   return fail(ErrorCode::denied, "Permission denied: the " + kind + " ID " + in_quotes(id) +
                                      " belongs to a service or node that this token may not "
@@ -69,6 +87,11 @@ Result<void> check_claim(const Grant& grant, const Owners& owners, const Claim& 
     return taken_id("service", claim.id);
   for (const std::string& id : claim.check_ids) {
     if (!may_use_check_id(grant, owners, claim, id)) return taken_id("check", id);
+    if (owns_services || !names_another_instance(claim, id) || owners.of_check(id)) continue;
+    return fail(ErrorCode::denied,
+                "Permission denied: the check ID " + in_quotes(id) +
+                    " belongs to the instance that it names; choose another ID, such as " +
+                    in_quotes(std::string(default_check_id_prefix) + claim.id));
   }
   return {};
 }

@@ -26,14 +26,12 @@ struct Owners {
   std::string node;
   Lookup of_instance;
   Lookup of_check;  ///< "" for a check of the node.
-  Lookup of_name;   ///< If the node has an instance of that service.
+  Lookup of_name;   ///< If the node has an instance of that service, or is known to have had one.
 };
 
-/// A replica that shares its ID with another is stored as ID~ADDRESS, and so are its checks.
-inline constexpr char replica_separator = '~';
-
 /// Denies the IDs that another owner has, and those that it will need: the default IDs of its
-/// checks, maintenance and replicas, and its name with a number, such as `pay-2`. The caller checks
+/// checks, maintenance and replicas, and its name with a number, such as `pay-2`. A new check ID
+/// `service:X` must name its own instance or service, whether X exists or not. The caller checks
 /// the permission on the claim's own service.
 Result<void> check_claim(const Grant& grant, const Owners& owners, const Claim& claim);
 

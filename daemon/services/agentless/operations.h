@@ -60,6 +60,9 @@ bool may_write(Access access, const std::string& service);
 std::string replica_id(Access access, const std::string& id);
 /// Whether the catalog or its history has a second replica with this service's ID.
 bool has_had_replicas(AccessContext& context, const api::NodeService& service);
+/// Returns the service's instances that are listed under this one's ID with an address.
+std::vector<api::NodeService> stored_replicas(AccessContext& context,
+                                              const api::NodeService& service);
 /// Returns what the client means by an ID: its own replica's, if it has or had one.
 std::optional<api::NodeService> meant_service(Access access, const std::string& id);
 std::optional<api::HealthCheck> meant_check(Access access, const std::string& id);

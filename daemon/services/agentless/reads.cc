@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "api/model/replica_ids.h"
 #include "base/core/text.h"
 #include "daemon/core/request/authorization/command_permissions.h"
 #include "daemon/core/request/path.h"
@@ -11,6 +12,7 @@
 #include "daemon/core/tables/check_definitions.h"
 #include "daemon/core/tables/checks.h"
 #include "daemon/core/tables/history/catalog_versions.h"
+#include "daemon/core/tables/history/removed_instances.h"
 #include "daemon/core/tables/key.h"
 #include "daemon/core/tables/row.h"
 #include "daemon/core/tables/services.h"
@@ -91,17 +93,19 @@ Task<Result<api::AgentListing>> list_rows(Access access, Table table, std::strin
 /// repeated deregistration then means that replica. The catalog's history is the evidence.
 bool has_outlived_client(Access access, const std::string& service, const std::string& id) {
   const ReadSnapshot state = whole_state(*access.context);
-  const std::string key = service_by_name_key(service, api::agentless_node, replica_id(access, id));
-  std::uint64_t removed_at = 0;
-  state.rows().scan_prefix(catalog_versions_below(ChangeOp::erase, key),
-                           [&](std::string_view version, std::string_view) {
-                             removed_at = parse_catalog_version_key(version).ended_at;
-                             return true;
-                           });
-  if (removed_at == 0) return false;
+  const auto own = find_removed_instance(state.rows(), api::agentless_node, replica_id(access, id));
+  if (!own || !equal_ignoring_case(own->instance.service, service)) return false;
   const auto holder = find_service(state.rows(), api::agentless_node, id);
-  return holder && holder->modify_index < removed_at &&
-         holder->address != access.requester->address;
+  return holder && holder->modify_index < own->removed_at &&
+         holder->address != access.requester->address && holder->address != own->instance.address;
+}
+
+/// The prefix of the index rows of the replicas that share the service's ID.
+std::string replicas_prefix(const api::NodeService& service) {
+  std::string prefix = service_by_name_key(service.service, api::agentless_node,
+                                           service.id + api::replica_separator);
+  prefix.resize(prefix.size() - 2);  // Without its terminator, a name matches longer ones.
+  return prefix;
 }
 
 }  // namespace
@@ -128,10 +132,22 @@ std::string replica_id(Access access, const std::string& id) {
   return id + api::replica_separator + access.requester->address;
 }
 
+std::vector<api::NodeService> stored_replicas(AccessContext& context,
+                                              const api::NodeService& service) {
+  const ReadSnapshot state = whole_state(context);
+  std::vector<api::NodeService> found;
+  visit_rows<ServiceRef>(state.rows(), replicas_prefix(service), [&](const ServiceRef& ref) {
+    auto replica = find_service(state.rows(), ref.node, ref.id);
+    if (replica && replica->service == service.service &&
+        equal_ignoring_case(api::shared_id_of(replica->id), service.id))
+      found.push_back(std::move(*replica));
+    return true;
+  });
+  return found;
+}
+
 bool has_had_replicas(AccessContext& context, const api::NodeService& service) {
-  std::string prefix = service_by_name_key(service.service, api::agentless_node,
-                                           service.id + api::replica_separator);
-  prefix.resize(prefix.size() - 2);  // Without its terminator, a name matches longer ones.
+  const std::string prefix = replicas_prefix(service);
   const ReadSnapshot state = whole_state(context);
   bool is_found = false;
   for (const std::string& below : {prefix, catalog_versions_below(ChangeOp::erase, prefix)}) {
@@ -163,7 +179,8 @@ Result<void> check_local_claim(AccessContext& context, const api::Grant& grant,
                                const api::Claim& claim) {
   const ReadSnapshot state = whole_state(context);
   if (!has_agentless_node(state.rows())) return {};
-  api::Owners owners = owners_on(state.rows(), std::string(api::agentless_node));
+  api::Owners owners =
+      owners_on(state.rows(), std::string(api::agentless_node), context.clock.wall_now());
   owners.node = context.settings->node_name;
   return api::check_claim(grant, owners, claim);
 }

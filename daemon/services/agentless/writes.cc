@@ -7,6 +7,7 @@
 #include "agent/rules/definitions.h"
 #include "agent/rules/maintenance.h"
 #include "agent/rules/validate.h"
+#include "api/model/replica_ids.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/net/names.h"
@@ -116,6 +117,31 @@ void use_replica_ids(Access access, Register& command) {
     rename(check.id, check.service_id);
 }
 
+/// Gives the registration the statuses and the maintenance of the client's replica, which it ends.
+void inherit_from_replica(Access access, const api::NodeService& replica, Register& command) {
+  for (api::HealthCheck& check : command.checks) {
+    const auto known = stored_check(*access.context, replica_id(access, check.check_id));
+    if (known && known->service_id == replica.id) check.status = known->status;
+  }
+  if (const auto known = stored_check(*access.context, agent::maintenance_id(replica.id))) {
+    const std::string id(api::shared_id_of(replica.id));
+    command.checks.push_back(maintenance_registration(id, known->notes).checks.front());
+  }
+}
+
+/// Release 0.5.0 split chosen IDs too. Their next registration replaces all those instances.
+/// Requires: the client may write the service.
+Task<Result<void>> remove_replicas(Access access, api::NodeService winner) {
+  for (const api::NodeService& replica : stored_replicas(*access.context, winner)) {
+    if (!api::has_chosen_id(replica)) continue;
+    CONCLAVE_CO_TRY(
+        co_await commit_once(access, removal_of(replica.id, ""), {.is_authorized = true}));
+    log_warn("agentless", "the registration of service ID {} has replaced {}", in_quotes(winner.id),
+             in_quotes(replica.id));
+  }
+  co_return Result<void>();
+}
+
 Task<Result<Beat>> beat_as_permitted(Access access, Heartbeats* heartbeats, Heartbeat heartbeat) {
   const auto check = meant_check(access, heartbeat.check_id);
   if (!check || check->service_id.empty()) co_return Beat::unknown;
@@ -127,7 +153,8 @@ Task<Result<Beat>> beat_as_permitted(Access access, Heartbeats* heartbeats, Hear
 }
 
 /// One attempt, which returns a warning or "". With `yields`, it can fail with id_just_taken.
-Task<Result<std::string>> try_registration(Access access, Register command, bool yields) {
+Task<Result<std::string>> try_registration(Access access, Register command, bool names_id,
+                                           bool yields) {
   AccessContext& context = *access.context;
   const api::NodeService wanted = command.service.value_or(api::NodeService{});
   CONCLAVE_CO_TRY(co_await catch_up(access.context, access.requester));
@@ -136,7 +163,13 @@ Task<Result<std::string>> try_registration(Access access, Register command, bool
   auto before = meant_service(access, wanted.id);
   if (!before) before = stored_service(context, wanted.id);
   bool is_replica = before && !equal_ignoring_case(before->id, wanted.id);
-  if (!is_replica && command.agentless && !command.agentless->replaces_checks) {
+  if (before && is_replica && before->service == wanted.service && api::has_chosen_id(*before)) {
+    if (before->address == wanted.address) inherit_from_replica(access, *before, command);
+    before = stored_service(context, wanted.id);
+    is_replica = false;
+  }
+  const bool may_split = !names_id || api::has_default_id(wanted);
+  if (!is_replica && may_split && command.agentless && !command.agentless->replaces_checks) {
     if (before) {
       is_replica = co_await is_second_replica(access, *before, wanted);
     } else if (!command.checks.empty()) {
@@ -149,6 +182,7 @@ Task<Result<std::string>> try_registration(Access access, Register command, bool
     co_return fmt::format("replicas share the service ID {}, so this one is listed as {}",
                           in_quotes(wanted.id), in_quotes(replica_id(access, wanted.id)));
   }
+  CONCLAVE_CO_TRY(co_await remove_replicas(access, wanted));
   if (!before || (before->address == wanted.address && before->port == wanted.port)) co_return "";
   const std::string warning = fmt::format(
       "service ID {} moved from {} port {} to {} port {}; each instance needs an ID of its own",
@@ -174,11 +208,13 @@ bool takes_registrations(AccessContext& context) {
 Task<Result<std::string>> register_service(Access access, api::ServiceDefinition service,
                                            bool replaces_checks) {
   AccessContext& context = *access.context;
+  const bool names_id = !service.id.empty();
   CONCLAVE_CO_TRY_ASSIGN(
       const Register command,
       service_registration(std::move(service), replaces_checks, context.settings->datacenter));
   for (int races = 0;; ++races) {
-    auto warning = co_await try_registration(access, command, races < registration_races_max);
+    auto warning =
+        co_await try_registration(access, command, names_id, races < registration_races_max);
     if (warning || warning.error().message != id_just_taken) co_return warning;
   }
 }

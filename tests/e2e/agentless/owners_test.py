@@ -201,6 +201,46 @@ class TwoOwners(Case):
                         for name, by in (("pay", self.pay), ("shop", tokens[0]))]
                 self.assertEqual(sorted(one.result().status for one in both), [200, 403])
 
+    def test_no_route_gives_away_the_ids_of_an_instance_that_is_away(self) -> None:
+        cluster = Cluster(1, config=SECURED | ON)
+        self.addCleanup(cluster.start().close)
+        server, agent = cluster.members[0], cluster.add_agent("host").start()
+        agent.wait_until_listed()
+        pay, shop = (token(server, name, f'service "{name}"') for name in ("pay", "shop"))
+        for at in server, agent:
+            self.ok(register(at, "shop", None, shop, ID="cart"))
+        instance = {"ID": "cart", "Address": "127.0.0.1"}
+        node = {"Node": "agentless", "SkipNodeUpdate": True}
+
+        for status, pattern in ((403, "service:pay-1"), (403, "SERVICE:Pay-1:2"),
+                                (403, "service:pay-1~127.0.0.2"), (403, "service:carton"),
+                                (403, "service:pay"), (200, "service:cart:ttl{}"),
+                                (200, "service:shop-{}"), (200, "alive{}")):
+            ids = ({"CheckID": pattern.format(number), "Name": "c"} for number in range(10))
+            rows = (one | {"ServiceID": "cart"} for one in ids)
+            for at, path, body in (
+                *((at, "agent/service/register",
+                   {**instance, "Name": "shop", "Check": TTL | next(ids)})
+                  for at in (server, agent)),
+                *((at, "agent/check/register", TTL | next(rows)) for at in (server, agent)),
+                (server, "catalog/register", {**node, "Check": next(rows)}),
+                (server, "catalog/register",
+                 {**node, "Service": {**instance, "Service": "shop"}, "Checks": [next(rows)]}),
+                *((server, "txn",
+                   [{"Check": {"Verb": verb, "Check": {"Node": "agentless", **next(rows)}}}])
+                  for verb in ("set", "cas")),
+            ):
+                answer = at.put("/v1/" + path, body, headers=shop)
+                self.assertEqual(403 if "choose another ID" in answer.text() else answer.status,
+                                 status, (at.node, path, body, answer.text()))
+
+        for at in server, agent:
+            self.ok(register(at, "pay", TTL, pay, ID="pay-1"))
+        self.ok(server.put("/v1/agent/service/deregister/pay-1", headers=pay))
+        for taken in "pay", "pay-1", "PAY-1:1":
+            self.refused(register(server, "shop", TTL, shop, ID=taken), 403, "choose another ID")
+        self.ok(register(server, "pay", TTL, pay, ID="pay-1"))
+
     def test_an_agent_restores_what_it_has_accepted_in_any_order(self) -> None:
         cluster = Cluster(1, config=SECURED)
         self.addCleanup(cluster.start().close)
@@ -261,6 +301,53 @@ class OneOwner(Case):
     def join(self, source: str, address: str) -> None:
         self.put_from(source, "service/register",
                       {"Name": "orders", "Address": address, "Check": TTL})
+
+    def test_only_default_ids_are_split_and_doctor_shows_each_split(self) -> None:
+        hosts = ["127.0.0.2", "127.0.0.3"]
+        spring = {"Meta": {"secure": "false"}}
+        cases: list[tuple[str, str, Json, bool]] = [
+            ("db", "db-primary", {}, False),
+            ("vip", "vip", {}, False),
+            ("shard", "shard-1", {}, False),
+            ("lead", "lead-active", spring, False),
+            ("bare", "", {}, True),
+            ("dash", "Dash-8080", {}, True),
+            ("colon", "colon:8080", {}, True),
+            ("boot", "boot", spring, True),
+            ("boot2", "boot2", {"Tags": ["secure=false"]}, True),
+            ("renamed", "app-8080", spring, True),
+            ("app-management", "app-80-management", {}, True),
+        ]
+        for name, instance, more, splits in cases:
+            for host in hosts:
+                self.put_from(host, "service/register", {"Name": name, "ID": instance, "Port": 8080,
+                                                         "Address": host, "Check": TTL, **more})
+            rows = self.server.get(f"/v1/catalog/service/{name}").json()
+            self.assertEqual([row["ServiceAddress"] for row in rows],
+                             hosts if splits else hosts[1:], name)
+        eventually(lambda: "Shared ID: app-80-management" in problems(self.server))
+        self.assertCountEqual(
+            re.findall(r"so (\S+) is listed at each of 127.0.0.2, 127.0.0.3",
+                       self.server.run("doctor").stdout),
+            [name for name, _, _, splits in cases if splits])
+
+    def test_a_stored_split_of_a_chosen_id_ends_with_the_next_registration(self) -> None:
+        old, new, third = "127.0.0.2", "127.0.0.3", "127.0.0.4"
+        self.ok(register(self.server, "orders", ID="main~blue"))
+        for source, address, is_drained in ((old, old, False), (new, "new.test", False),
+                                            (third, third, True)):
+            # Release 0.5.0 stored these IDs when three hosts registered `main`.
+            for suffix, host in ("", old), (f"~{new}", "new.test"), (f"~{third}", third):
+                self.ok(register(self.server, "orders", TTL, ID="main" + suffix, Address=host))
+            self.put_from(third, "service/maintenance/main?enable=true")
+            self.serves("127.0.0.1", old, "new.test")
+            self.put_from(source, "service/register", {"Name": "orders", "ID": "main",
+                                                       "Address": address, "Check": {"TTL": "1h"}})
+            self.assertCountEqual(self.server.get("/v1/agent/services").json(),
+                                  ["main", "main~blue"])
+            self.serves("127.0.0.1", *([] if is_drained else [address]))
+            for path in "check/pass/service:main", "service/deregister/main":
+                self.put_from(source, path)
 
     def test_replicas_that_start_at_once_are_all_listed(self) -> None:
         sources = [f"127.0.0.{number}" for number in range(2, 10)]

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <chrono>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -14,6 +15,7 @@
 #include "daemon/core/request/authorization/permissions.h"
 #include "daemon/core/request/authorization/value_permissions.h"
 #include "daemon/core/tables/checks.h"
+#include "daemon/core/tables/history/removed_instances.h"
 #include "daemon/core/tables/key.h"
 #include "daemon/core/tables/locks.h"
 #include "daemon/core/tables/nodes.h"
@@ -31,6 +33,8 @@ using api::Resource;
 
 /// A registration is denied if this many instances of its name all belong to others.
 constexpr std::size_t compared_spellings_max = 256;
+/// A service keeps its IDs through a restart, but not for ever: it may have been renamed.
+constexpr Nanos ids_reserved_for = std::chrono::minutes(10);
 
 /// A generic denial, for the cases in which Consul gives no details.
 std::unexpected<Error> denied() { return fail(ErrorCode::denied, "Permission denied"); }
@@ -256,7 +260,7 @@ class CommandRules {
   Result<void> claim_instance(const std::string& node, const api::NodeService& service) {
     if (grant_.permissions.allow_all(Resource::service, Level::write)) return {};
     const std::string id(id_of(service));
-    const api::Owners owners = owners_on(state(), node);
+    const api::Owners owners = owners_on(state(), node, context_.clock.wall_now());
     if (service.service.empty() || owners.of_instance(id) == service.service) return {};
     CONCLAVE_TRY(api::check_name(grant_, Resource::service, service.service));
     CONCLAVE_TRY(check_spelling(service.service));
@@ -268,8 +272,10 @@ class CommandRules {
   Result<void> claim_check(const std::string& node, const api::HealthCheck& check,
                            const std::string& service) {
     if (node == syncing_node_ && !find_check(state(), node, id_of(check))) return {};
-    return api::check_claim(grant_, owners_on(state(), node),
-                            {service, check.service_id, {std::string(id_of(check))}});
+    const api::Owners owners = owners_on(state(), node, context_.clock.wall_now());
+    const std::string owner =
+        service.empty() ? owners.of_instance(check.service_id).value_or("") : service;
+    return api::check_claim(grant_, owners, {owner, check.service_id, {std::string(id_of(check))}});
   }
   /// All spellings of a name are one service, so the token must own one of its instances.
   Result<void> check_spelling(const std::string& name) {
@@ -346,7 +352,7 @@ bool may_read_result(const api::Grant& grant, const CatalogResult& result) {
 
 }  // namespace
 
-api::Owners owners_on(const ReadRows& rows, const std::string& node) {
+api::Owners owners_on(const ReadRows& rows, const std::string& node, Nanos unix_now) {
   using Owner = std::optional<std::string>;
   const auto of_instance = [&rows, node](const std::string& id) {
     const auto row = find_service(rows, node, id);
@@ -357,14 +363,14 @@ api::Owners owners_on(const ReadRows& rows, const std::string& node) {
     if (!row) return Owner();
     return Owner(row->service_id.empty() ? "" : row->service_name);
   };
-  const auto of_name = [&rows, node, of_instance](const std::string& name) {
+  const auto of_name = [&rows, node, of_instance, unix_now](const std::string& name) {
     Owner owner;
     visit_rows<ServiceRef>(rows, name_key(Table::services_by_name, name, node),
                            [&](const ServiceRef& ref) {
                              owner = of_instance(ref.id);
                              return false;
                            });
-    return owner;
+    return owner ? owner : find_removed_service(rows, node, name, unix_now - ids_reserved_for);
   };
   return {node, of_instance, of_check, of_name};
 }

@@ -35,6 +35,6 @@ void note_refusal(const Requester& requester);
 void note_outcome(const Requester& requester, const Result<Outcome>& outcome);
 
 /// Who owns the IDs on a node of the catalog. `rows` must outlive the result.
-api::Owners owners_on(const ReadRows& rows, const std::string& node);
+api::Owners owners_on(const ReadRows& rows, const std::string& node, Nanos unix_now);
 
 }  // namespace conclave::daemon
