@@ -183,6 +183,7 @@ api::ProblemReport evaluate(const Facts& facts) {
                             .notes = backup_notes(facts)};
   for (const Rule& rule : all_rules()) add_problems(rule, facts, report);
   for (std::string& note : peer_notes(facts)) report.notes.push_back(std::move(note));
+  for (std::string& note : replica_id_notes(facts)) report.notes.push_back(std::move(note));
   if (facts.accepts_any_node && facts.security && facts.security->step == "open") {
     report.notes.emplace_back(
         "Security: any host that reaches the servers' ports can join, read and write. "
@@ -219,6 +220,9 @@ api::ProblemReport visible_to(const api::Grant* grant, api::ProblemReport report
     const std::string node = std::exchange(problem.detail_node, "");
     if (!detail.empty() && may_read(api::Resource::node, node)) problem.evidence += " " + detail;
   }
+  if (grant == nullptr || !grant->permissions.allow_all(api::Resource::service, api::Level::read))
+    std::erase_if(report.notes,
+                  [](auto& note) { return note.starts_with(replica_id_note_prefix); });
   if (may_read(api::Resource::operator_)) {
     if (hidden == 0) return report;
     report.problems.push_back(lack_of_permission("Some nodes, services, jobs, queues or locks",

@@ -1,10 +1,12 @@
-// Finds replicas without an agent that have replaced each other. The catalog's history is the
-// evidence, so every server sees it, also after the instance is gone.
+// Finds the instances without an agent that share an ID. For those that have replaced each other,
+// the catalog's history is the evidence, so every server sees it, also after the instance is gone.
 
 #include <chrono>
 #include <map>
 
 #include "api/model/agentless.h"
+#include "api/model/replica_ids.h"
+#include "base/core/text.h"
 #include "daemon/core/tables/changes.h"
 #include "daemon/core/tables/check_definitions.h"
 #include "daemon/core/tables/history/catalog_versions.h"
@@ -63,6 +65,29 @@ std::vector<SharedId> find_shared_ids(const ReadRows& rows, Nanos now) {
   std::vector<SharedId> found;
   for (const auto& [service, move] : latest) {
     if (!is_mended(rows, move.second)) found.push_back(move.second);
+  }
+  return found;
+}
+
+std::vector<SplitId> find_split_ids(const ReadRows& rows) {
+  if (!has_agentless_node(rows)) return {};
+  std::map<std::pair<std::string, std::string>, SplitId> splits;  // By service and ID.
+  const auto add = [&](const api::NodeService& replica) {
+    const std::string id(api::shared_id_of(replica.id));
+    if (id == replica.id) return true;
+    SplitId& split = splits[{replica.service, to_lower_ascii(id)}];
+    if (split.addresses.empty()) {
+      split = {.service = replica.service, .id = id, .is_chosen = api::has_chosen_id(replica)};
+      const auto first = find_service(rows, api::agentless_node, id);
+      if (first && first->service == replica.service) split.addresses.push_back(first->address);
+    }
+    split.addresses.push_back(replica.address);
+    return true;
+  };
+  visit_rows<api::NodeService>(rows, name_key(Table::services, api::agentless_node), add);
+  std::vector<SplitId> found;
+  for (auto& [key, split] : splits) {
+    if (split.addresses.size() > 1) found.push_back(std::move(split));
   }
   return found;
 }

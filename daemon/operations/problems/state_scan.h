@@ -63,6 +63,14 @@ struct SharedId {
   std::string to;
 };
 
+/// An ID that the cluster lists once for each of its replicas.
+struct SplitId {
+  std::string service = {};
+  std::string id = {};
+  std::vector<std::string> addresses = {};  ///< At least two.
+  bool is_chosen = false;                   ///< Only release 0.5.0 splits such an ID.
+};
+
 struct StateFacts {
   std::uint64_t feature_level = 0;  ///< 0 = the state was not scanned.
   std::uint64_t agents = 0;
@@ -77,6 +85,7 @@ struct StateFacts {
   std::vector<FailingOnceJob> jobs = {};
   JobOwners job_owners = {};
   std::vector<SharedId> shared_ids = {};
+  std::vector<SplitId> split_ids = {};
   std::vector<QueueFacts> queues = {};
   std::vector<LockFacts> locks = {};       ///< Those with waiters.
   std::vector<std::string> withheld = {};  ///< The kinds of locks in a grace period.
@@ -85,5 +94,6 @@ struct StateFacts {
 /// `now` is Unix time.
 StateFacts scan_state(const ReadRows& stored, Nanos now);
 std::vector<SharedId> find_shared_ids(const ReadRows& rows, Nanos now);
+std::vector<SplitId> find_split_ids(const ReadRows& rows);
 
 }  // namespace conclave::daemon::problems

@@ -245,6 +245,10 @@ problems:
         In the last hour, a registration without an agent moved an ID away from an address that no
         check had found dead. Ignore it if the instance has really moved. It ends when the
         [replicas](../use/register.md#replicas-that-share-an-id) have their own IDs.
+    instance_id_split:
+      when: >-
+        A server of an earlier release has listed an ID once for each host that registered it,
+        although it is [no default ID](../use/register.md#replicas-that-share-an-id).
     job_failed:
       when: >-
         The latest run of a `once` job failed, or lost its lock. Only `-retry` runs it again in that

@@ -83,6 +83,17 @@ class Workload(AdviceCase):
             self.put("agent/service/register", {**replica, "ID": f"orders-{replica['Address']}"})
         self.ends("instance_id_shared")
 
+    @follows("instance_id_split")
+    def test_a_chosen_id_that_an_earlier_release_has_split(self) -> None:
+        restart(self.start(), agentless={"services": True})
+        primary = {"Name": "db", "ID": "db-primary", "Address": "127.0.0.8"}
+        self.put("agent/service/register", primary)
+        self.put("agent/service/register",
+                 {"Name": "db", "ID": "db-primary~127.0.0.9", "Address": "127.0.0.9"})
+        self.follow("instance_id_split", shows="db")
+        self.put("agent/service/register", primary)
+        self.ends("instance_id_split")
+
     @follows("job_failed", "job_missed", "dead_letters")
     def test_jobs_and_tasks_that_failed(self) -> None:
         self.start()

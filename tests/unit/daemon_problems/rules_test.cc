@@ -219,6 +219,8 @@ const Cause causes[] = {
      "Another node has the name agentless"},
     {"instance_id_shared", "web", [](Facts& f) { f.state.shared_ids = {{"web", "w", "a", "b"}}; },
      "share the ID w: b has replaced a"},
+    {"instance_id_split", "db",
+     [](Facts& f) { f.state.split_ids = {{"db", "p", {"a", "b"}, true}}; }, "is listed at a, b."},
     {"job_failed", "j", [](Facts& f) { f.state.jobs = {{"j", 0, true, "a1", 3}}; },
      "job j on a1 exited with 3."},
     {"job_failed", "j", [](Facts& f) { f.state.jobs = {{"j", 0, true}}; }, "job j lost its lock"},

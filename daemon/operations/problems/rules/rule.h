@@ -69,6 +69,10 @@ std::vector<std::string> backup_notes(const Facts& facts);
 /// The lines about refused handshakes, and about new servers that will soon vote.
 std::vector<std::string> peer_notes(const Facts& facts);
 
+/// A line for each default ID that replicas share. These lines name services.
+std::vector<std::string> replica_id_notes(const Facts& facts);
+inline constexpr std::string_view replica_id_note_prefix = "Shared ID: ";
+
 /// Whether the server has just joined, keeps up, and only waits for autopilot to give it a vote.
 bool awaits_vote(const ServerFacts& server, Nanos unix_now);
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 
 #include "base/core/humanize.h"
@@ -14,6 +15,8 @@ constexpr Nanos queue_stalls_after = std::chrono::hours(1);
 /// A few waiters are standby processes, which may wait for months.
 constexpr std::uint64_t contended_waiters_min = 100;
 constexpr Nanos contended_wait_min = std::chrono::minutes(10);
+constexpr std::size_t split_addresses_shown_max = 5;
+constexpr std::size_t replica_id_notes_max = 1000;
 
 Cases service_down(const Facts& facts) {
   Cases cases;
@@ -99,6 +102,21 @@ Cases instance_id_shared(const Facts& facts) {
   Cases cases;
   for (const SharedId& one : facts.state.shared_ids)
     cases.push_back({one.service, {one.id, one.to, one.from}});
+  return cases;
+}
+
+std::string addresses_in_words(const SplitId& split) {
+  const std::size_t shown = std::min(split.addresses.size(), split_addresses_shown_max);
+  const std::size_t rest = split.addresses.size() - shown;
+  return fmt::format("{}{}", fmt::join(std::span(split.addresses).first(shown), ", "),
+                     rest == 0 ? "" : fmt::format(" and {} more", rest));
+}
+
+Cases instance_id_split(const Facts& facts) {
+  Cases cases;
+  for (const SplitId& one : facts.state.split_ids) {
+    if (one.is_chosen) cases.push_back({one.service, {one.id, addresses_in_words(one)}});
+  }
   return cases;
 }
 
@@ -191,8 +209,13 @@ constexpr Rule workload_table[] = {
     {"instance_id_shared", Severity::warning, Kind::service, instance_id_shared,
      "Replicas of {0} seem to share the ID {1}: {2} has replaced {3}, and either can deregister "
      "the other.",
-     "Give each replica its own ID, such as the service's name with its host's. In Spring, set "
-     "spring.cloud.consul.discovery.instance-id.",
+     "Unless the instance has moved, give each replica its own ID, such as the service's name with "
+     "its host's. In Spring, set spring.cloud.consul.discovery.instance-id.",
+     "conclave why {0}", Audience::readers},
+    {"instance_id_split", Severity::warning, Kind::service, instance_id_split,
+     "The ID {1} of {0} names one instance, but is listed at {2}. Its next registration replaces "
+     "them all.",
+     "Register it again with the right address. If these are replicas, give each its own ID.",
      "conclave why {0}", Audience::readers},
     {"job_failed", Severity::warning, Kind::job, job_failed, "The latest run of job {0}{1} {2}.",
      "Fix the cause, and run the job with its usual flags and -retry. If it is no longer needed, "
@@ -221,5 +244,16 @@ constexpr Rule workload_table[] = {
 }  // namespace
 
 std::span<const Rule> workload_rules() { return workload_table; }
+
+std::vector<std::string> replica_id_notes(const Facts& facts) {
+  std::vector<std::string> notes;
+  for (const SplitId& one : facts.state.split_ids) {
+    if (one.is_chosen || notes.size() == replica_id_notes_max) continue;
+    notes.push_back(fmt::format("{}{} is a default ID, so {} is listed at each of {}.",
+                                replica_id_note_prefix, one.id, one.service,
+                                addresses_in_words(one)));
+  }
+  return notes;
+}
 
 }  // namespace conclave::daemon::problems
