@@ -130,7 +130,7 @@ const DeclaredCommand operator_autopilot_set_config_command({
               {"max-trailing-logs", false,
                "a server that is more than this many log entries behind is unhealthy"},
               {"min-quorum", false,
-               "do not remove failed servers if fewer voters than this would remain"},
+               "remove failed voters until this many remain; 0 = only replaced ones"},
               {"server-stabilization-time", false,
                "how long a new server must be healthy before it becomes a voter"},
               {"redundancy-zone-tag", false,

@@ -2,6 +2,8 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <initializer_list>
+#include <utility>
 
 #include "api/model/operator.h"
 #include "base/core/printable.h"
@@ -18,13 +20,28 @@ constexpr Nanos health_poll_interval = std::chrono::milliseconds(500);
 /// A restarting agent may accept a request and never respond.
 constexpr Nanos health_request_timeout = std::chrono::seconds(10);
 
-/// Why the cluster is not ready yet, "" when it is.
+/// Returns "" if the JSON has no string at that path.
+std::string self_text(const api::JsonValue& self, std::initializer_list<const char*> path) {
+  const api::JsonValue* value = &self;
+  for (const char* name : path) {
+    if (value != nullptr) value = value->find(name);
+  }
+  return value == nullptr || value->if_string() == nullptr ? "" : *value->if_string();
+}
+
+/// Why the cluster is not ready yet, "" when it is. A second line has the remedy.
 std::string missing(const api::AutopilotHealth& health, const api::JsonValue& self) {
   std::vector<std::string> unhealthy;
+  std::string remedy;
   for (const api::AutopilotHealthServer& server : health.servers) {
-    if (!server.healthy) unhealthy.push_back(printable(server.name));
+    if (server.healthy) continue;
+    unhealthy.push_back(printable(server.name));
+    if (server.serf_status != "failed") continue;
+    remedy = fmt::format("\nStart {}, join a replacement, or run `conclave force-leave {}`.",
+                         unhealthy.back(), shell_operand(server.name));
   }
-  if (!unhealthy.empty()) return fmt::format("unhealthy servers: {}", fmt::join(unhealthy, ", "));
+  if (!unhealthy.empty())
+    return fmt::format("unhealthy servers: {}{}", fmt::join(unhealthy, ", "), remedy);
   const auto learner =
       std::ranges::find_if(health.servers, [](const api::AutopilotHealthServer& one) {
         return !one.voter && !one.read_replica && one.redundancy_zone.empty();
@@ -33,24 +50,23 @@ std::string missing(const api::AutopilotHealth& health, const api::JsonValue& se
   if (!health.healthy) return "autopilot reports the cluster as unhealthy";
   const auto leader = std::ranges::find(health.servers, true, &api::AutopilotHealthServer::leader);
   if (leader == health.servers.end()) return "there is no leader";
-  const api::JsonValue* const stats = self.find("Stats");
-  const api::JsonValue* const raft = stats == nullptr ? nullptr : stats->find("raft");
-  const api::JsonValue* const applied = raft == nullptr ? nullptr : raft->find("applied_index");
+  const auto own = std::ranges::find(health.servers, self_text(self, {"Config", "NodeID"}),
+                                     &api::AutopilotHealthServer::id);
+  const std::string address = self_text(self, {"DebugConfig", "RPCAdvertiseAddr"});
+  if (own != health.servers.end() && !address.empty() && address != "tcp://" + own->address)
+    return "the cluster still lists this server at " + printable(own->address);
+  const std::string applied = self_text(self, {"Stats", "raft", "applied_index"});
   // Only servers have a Raft log, so a client agent never needs to catch up.
-  if (applied == nullptr || applied->if_string() == nullptr) return "";
-  const std::uint64_t index = parse_u64(*applied->if_string()).value_or(0);
+  if (applied.empty()) return "";
+  const std::uint64_t index = parse_u64(applied).value_or(0);
   if (index >= leader->last_index) return "";
   return fmt::format("this server is {} entries behind the leader", leader->last_index - index);
 }
 
 /// This is no failure, because a cluster may have been recovered or made smaller on purpose.
 void warn_of_few_servers(std::size_t servers, const api::JsonValue& self, std::ostream& err) {
-  const api::JsonValue* tag = &self;
-  for (const char* name : {"Member", "Tags", "expect"}) {
-    if (tag != nullptr) tag = tag->find(name);
-  }
-  if (tag == nullptr || tag->if_string() == nullptr) return;
-  const std::uint64_t expected = parse_u64(*tag->if_string()).value_or(0);
+  const std::uint64_t expected =
+      parse_u64(self_text(self, {"Member", "Tags", "expect"})).value_or(0);
   if (servers >= expected) return;
   show_status_line(err, "");
   err << fmt::format("Warning: the cluster has only {} of the {} servers in bootstrap_expect.\n",
@@ -83,10 +99,15 @@ Result<int> run_operator_wait_healthy(const Invocation& call) {
   if (!timeout) return fail("-timeout", timeout.error());
   const AgentClient client = call.client().with_timeout(health_request_timeout);
   const Nanos began = system_clock().boot_now();
+  bool has_advised = false;
   const auto is_pending = [&](const Result<void>& seen) {
     if (seen || lacks_permission(seen.error())) return false;
     const auto waited = (system_clock().boot_now() - began) / std::chrono::seconds(1);
-    show_status_line(call.err, fmt::format("Waiting ({} s): {}", waited, seen.error().message));
+    const std::string& why = seen.error().message;
+    const std::size_t end = why.find('\n');
+    if (end != std::string::npos && !std::exchange(has_advised, true))
+      show_status_line(call.err, why.substr(end + 1) + "\n");
+    show_status_line(call.err, fmt::format("Waiting ({} s): {}", waited, why.substr(0, end)));
     return true;
   };
   const auto check = [&] { return check_cluster_health(client, call.err); };

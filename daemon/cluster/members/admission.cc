@@ -97,6 +97,8 @@ Task<Result<void>> LeaderDuties::admit_in_turn(JoinRequest request) {
                parts_.names.name_of(id), id, card.node.node, card.node.id);
       removals.push_back({Kind::remove, {.id = {id}}});
     }
+    if (decision->add && !remaining_voters(facts.configuration, removals).empty())
+      regaining_vote_.insert(card.node.id);
     if (auto removed = co_await change(std::move(removals)); !removed) co_return removed;
   }
   if (decision->add || decision->readdress) {

@@ -14,6 +14,8 @@ namespace {
 using Kind = raft::MembershipChange::Kind;
 using Status = api::MemberStatus;
 
+constexpr std::size_t voters_min = 3;
+
 Status status_of(const ServerFacts& server) {
   if (server.is_leader) return Status::alive;
   return server.member ? static_cast<Status>(server.member->status) : Status::none;
@@ -39,27 +41,42 @@ std::size_t voters_of(const AutopilotFacts& facts) {
   return static_cast<std::size_t>(std::ranges::count_if(facts.servers, &ServerFacts::is_voter));
 }
 
-/// Why these voters may not go; "" if they may.
-std::string objection(const AutopilotFacts& facts, std::size_t dead_voters) {
-  const std::size_t remaining = voters_of(facts) - dead_voters;
-  const auto alive = static_cast<std::size_t>(std::ranges::count_if(
-      facts.servers, [](const ServerFacts& s) { return s.is_voter() && is_alive(s); }));
-  if (remaining < std::max<std::uint64_t>(facts.config.min_quorum, 1)) {
-    return fmt::format("not removing dead servers: {} voters would remain and min_quorum is {}",
-                       remaining, facts.config.min_quorum);
-  }
-  if (alive < remaining / 2 + 1) {
-    return fmt::format(
-        "not removing dead servers: only {} of the {} voters that would remain are alive", alive,
-        remaining);
-  }
-  return {};
+/// Why a server would lose its vote.
+enum class VoteLoss : std::uint8_t {
+  failure,
+  setting,    ///< The operator has made it a read replica, or the spare of a zone.
+  departure,  ///< The operator has made it leave.
+};
+
+/// The number of voters that must remain.
+std::size_t voters_floor(const AutopilotFacts& facts, VoteLoss reason) {
+  if (facts.config.min_quorum > 0) return facts.config.min_quorum;
+  if (reason == VoteLoss::departure) return 1;
+  const auto size = static_cast<std::size_t>(std::ranges::count_if(
+      facts.servers, [](const ServerFacts& one) { return one.is_voter() || one.regains_vote; }));
+  // Four voters tolerate no more failures than three.
+  const std::size_t as_tolerant = size > 0 && size % 2 == 0 ? size - 1 : size;
+  return reason == VoteLoss::setting ? std::min(as_tolerant, voters_min) : as_tolerant;
+}
+
+bool is_silent(const ServerFacts& server, const AutopilotFacts& facts) {
+  return !server.is_leader &&
+         server.heard.ago > facts.config.last_contact_threshold + 2 * facts.heartbeat;
+}
+
+/// Whether a voter is about to respond again or to fail. Promotions wait for that, because the
+/// replacements of two voters would otherwise count as growth, and the dead ones would stay.
+bool has_fading_voter(const AutopilotFacts& facts) {
+  return facts.config.cleanup_dead_servers &&
+         std::ranges::any_of(facts.servers, [&](const ServerFacts& one) {
+           return one.is_voter() && status_of(one) == Status::alive && is_silent(one, facts);
+         });
 }
 
 bool may_vote(const ServerFacts& server, const AutopilotFacts& facts) {
   if (server.is_read_replica() || !is_alive(server) || is_dead(server, facts)) return false;
   // While the log is short, Raft counts a silent new learner as caught up for an election timeout.
-  if (!server.is_voter() && !server.heard.answered) return false;
+  if (!server.is_voter() && (!server.heard.answered || has_fading_voter(facts))) return false;
   return server.is_voter() || (server.caught_up_for >= facts.config.server_stabilization_time &&
                                server.caught_up_for > Nanos{0});
 }
@@ -70,7 +87,6 @@ struct Electorate {
 };
 
 Electorate electorate_of(const AutopilotFacts& facts) {
-  constexpr std::size_t voters_min = 3;
   std::set<std::string> zones;
   std::vector<const ServerFacts*> candidates;
   for (const ServerFacts& server : facts.servers) {
@@ -112,7 +128,8 @@ void plan_demotions(const AutopilotFacts& facts, const Electorate& chosen, Autop
       ++staying;
     }
   }
-  if (chosen.voters.size() <= staying / 2 || staying < facts.config.min_quorum) return;
+  if (chosen.voters.size() <= staying / 2 || staying < voters_floor(facts, VoteLoss::setting))
+    return;
   if (std::ranges::any_of(demoted, &ServerFacts::is_leader)) {
     if (chosen.voters.front()->is_voter()) plan.successor = chosen.voters.front()->server.id.value;
     return;
@@ -120,12 +137,101 @@ void plan_demotions(const AutopilotFacts& facts, const Electorate& chosen, Autop
   for (const ServerFacts* server : demoted) plan.changes.push_back({Kind::demote, server->server});
 }
 
+/// How many failed voters without a zone may be removed. The spare of a zone replaces none of them,
+/// because it keeps its vote only while a zone needs it.
+std::size_t zoneless_surplus(const AutopilotFacts& facts, const Electorate& chosen) {
+  std::set<std::string> zones;
+  std::size_t seats = 0;
+  std::size_t newcomers = 0;
+  for (const ServerFacts& one : facts.servers) {
+    if (one.is_read_replica()) continue;
+    if (one.zone.empty() ? one.is_voter() || one.regains_vote : zones.insert(one.zone).second) {
+      ++seats;
+    } else if (one.zone.empty() && std::ranges::count(chosen.voters, &one) > 0) {
+      ++newcomers;
+    }
+  }
+  if (zones.empty() || seats <= voters_min || facts.config.min_quorum > 0)
+    return facts.servers.size();
+  return newcomers + (seats % 2 == 0 ? 1 : 0);
+}
+
+/// The zones determine the number of voters. So the servers of a lost zone stay members if the
+/// spare that stands in for them would otherwise be demoted.
+bool holds_lost_zone(const ServerFacts& server, const AutopilotFacts& facts,
+                     const Electorate& chosen) {
+  if (server.zone.empty() || server.is_read_replica()) return false;
+  std::set<std::string> zones;
+  for (const ServerFacts& one : facts.servers) {
+    if (!one.zone.empty() && !one.is_read_replica() && !is_dead(one, facts)) zones.insert(one.zone);
+  }
+  const auto zoneless = static_cast<std::size_t>(std::ranges::count_if(
+      chosen.voters, [](const ServerFacts* one) { return one->zone.empty(); }));
+  const auto wanted =
+      std::max<std::size_t>({zones.size() + zoneless, voters_min, facts.config.min_quorum});
+  return !zones.contains(server.zone) && wanted < voters_floor(facts, VoteLoss::failure);
+}
+
+/// Adds the removals to a plan that has only its promotions. Returns whether a voter is removed.
+bool plan_removals(const AutopilotFacts& facts, const Electorate& chosen, AutopilotPlan& plan) {
+  std::vector<const ServerFacts*> absent;
+  std::size_t alive = plan.changes.size();
+  for (const ServerFacts& server : facts.servers) {
+    if (!is_alive(server) || is_dead(server, facts)) {
+      absent.push_back(&server);
+    } else if (server.is_voter()) {
+      ++alive;
+    }
+  }
+  // The server that failed last is the most likely to return.
+  std::ranges::sort(absent, {}, [](const ServerFacts* one) {
+    const std::uint64_t since_ms = one->member ? one->member->since_time_ms : 0;
+    return std::tuple(status_of(*one) != Status::left, !one->zone.empty(), since_ms, one);
+  });
+  const std::size_t voters = voters_of(facts);
+  const std::size_t with_promoted = voters + plan.changes.size();
+  std::size_t remaining = with_promoted;
+  std::size_t surplus = zoneless_surplus(facts, chosen);
+  for (const ServerFacts* server : absent) {
+    const bool has_left = status_of(*server) == Status::left;
+    const bool is_replaced = facts.config.cleanup_dead_servers && remaining > voters &&
+                             server->is_voter() && server->zone.empty() &&
+                             status_of(*server) == Status::failed;
+    if (!is_replaced && !is_dead(*server, facts)) continue;
+    if (!has_left && holds_lost_zone(*server, facts, chosen)) continue;
+    const bool needs_surplus = !has_left && server->is_voter() && server->zone.empty();
+    if (needs_surplus && surplus == 0) continue;
+    if (server->is_voter()) {
+      const std::size_t floor =
+          voters_floor(facts, has_left ? VoteLoss::departure : VoteLoss::failure);
+      if (remaining <= floor) {
+        plan.blocked = fmt::format(
+            "dead servers keep their votes, because the cluster is to have {} voters{}: start "
+            "them, join replacements, or run `conclave force-leave NODE`",
+            floor, facts.config.min_quorum > 0 ? " (min_quorum)" : "");
+        continue;
+      }
+      if (alive <= (remaining - 1) / 2) {
+        plan.blocked = fmt::format(
+            "not removing dead servers: only {} of the {} voters that would remain are alive",
+            alive, remaining - 1);
+        continue;
+      }
+      --remaining;
+      if (needs_surplus) --surplus;
+    }
+    plan.changes.push_back({Kind::remove, server->server});
+    if (server->member) plan.removed.push_back(server->member->name);
+  }
+  return remaining < with_promoted;
+}
+
 }  // namespace
 
 bool is_healthy(const ServerFacts& server, const AutopilotFacts& facts) {
   if (server.is_leader) return true;
   return is_alive(server) && server.heard.answered && !server.is_behind &&
-         server.heard.ago <= facts.config.last_contact_threshold + 2 * facts.heartbeat &&
+         !is_silent(server, facts) &&
          server.last_index + facts.config.max_trailing_logs >= facts.leader_last_index;
 }
 
@@ -140,28 +246,10 @@ std::int64_t failure_tolerance(const AutopilotFacts& facts) {
 AutopilotPlan autopilot_plan(const AutopilotFacts& facts) {
   AutopilotPlan plan;
   const Electorate chosen = electorate_of(facts);
-  std::vector<const ServerFacts*> dead_voters;
-  const auto remove = [&](const ServerFacts& server) {
-    plan.changes.push_back({Kind::remove, server.server});
-    if (server.member) plan.removed.push_back(server.member->name);
-  };
-  for (const ServerFacts& server : facts.servers) {
-    if (is_dead(server, facts)) {
-      if (server.is_voter()) {
-        dead_voters.push_back(&server);
-      } else {
-        remove(server);
-      }
-    } else if (!server.is_voter() && std::ranges::count(chosen.voters, &server) > 0) {
-      plan.changes.push_back({Kind::promote, server.server});
-    }
+  for (const ServerFacts* server : chosen.voters) {
+    if (!server->is_voter()) plan.changes.push_back({Kind::promote, server->server});
   }
-  if (!dead_voters.empty()) plan.blocked = objection(facts, dead_voters.size());
-  if (dead_voters.empty() || !plan.blocked.empty()) {
-    plan_demotions(facts, chosen, plan);
-  } else {
-    for (const ServerFacts* server : dead_voters) remove(*server);
-  }
+  if (!plan_removals(facts, chosen, plan)) plan_demotions(facts, chosen, plan);
   return plan;
 }
 

@@ -28,8 +28,9 @@ struct ServerFacts {
   std::uint64_t last_index = 0;
   Nanos caught_up_for{};  ///< Of a learner.
   std::uint64_t percent_received = 0;
-  std::string zone = {};   ///< Its redundancy zone; "" = none.
-  bool is_behind = false;  ///< Its log has lacked committed entries for seconds.
+  std::string zone = {};      ///< Its redundancy zone; "" = none.
+  bool is_behind = false;     ///< Its log has lacked committed entries for seconds.
+  bool regains_vote = false;  ///< It is a learner that took a voter's place, as after a lost disk.
 
   bool is_voter() const { return server.suffrage == raft::Suffrage::voter; }
   bool is_read_replica() const { return member && member->tags.contains("read_replica"); }
@@ -62,8 +63,11 @@ struct AutopilotPlan {
 /// replicas or spares. Each redundancy zone has one voter, and spares replace those that fail. They
 /// also make up for a zone that has none left, and for fewer than three zones.
 ///
-/// Servers that left, and with CleanupDeadServers those that failed a minute ago, go: learners
-/// always, voters if those who stay are MinQuorum and have a majority that is alive.
+/// Servers that left are removed. With CleanupDeadServers, so are those that failed a minute ago,
+/// and a failed voter as soon as a learner can take its vote.
+///
+/// No failure makes the cluster smaller: three voters stay three, and five stay five, so that any
+/// majority of them can serve later. Only MinQuorum permits a smaller size.
 AutopilotPlan autopilot_plan(const AutopilotFacts& facts);
 
 /// When each server's health last changed, by id; wall time. In the leader's memory.

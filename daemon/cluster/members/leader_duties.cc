@@ -66,6 +66,7 @@ void LeaderDuties::end_term() {
   leases_held_.set(0);
   stability_.clear();
   blocked_.clear();
+  regaining_vote_.clear();
   index_ = MemberIndex();
 }
 
@@ -133,6 +134,8 @@ Task<void> LeaderDuties::run_autopilot(JobRun run) {
     log_warn("autopilot", "cannot change the Raft configuration: {}", changed.error().message);
     co_return;
   }
+  for (const raft::MembershipChange& done : plan.changes)
+    regaining_vote_.erase(done.server.id.value);
   for (const api::Member& member : read_members(plan.removed)) {
     const auto marked = co_await mark(member, Status::left);
     if (!marked) log_warn("autopilot", "member={}: {}", member.name, marked.error().message);
@@ -199,6 +202,7 @@ AutopilotFacts LeaderDuties::autopilot_facts() {
     ServerFacts one{.server = server, .is_leader = id == parts_.card().node.id};
     const auto member = std::ranges::find(members, id, &api::Member::id);
     if (member != members.end()) one.member = *member;
+    one.regains_vote = regaining_vote_.contains(id);
     if (const std::string& tag = facts.config.redundancy_zone_tag; one.member && !tag.empty()) {
       one.zone =
           find_node(parts_.reader.open().rows(), member->name).value_or(api::Node{}).meta[tag];

@@ -114,8 +114,9 @@ class LeaderDuties {
   std::uint64_t followed_restore_ = 0;  ///< Its absent members were marked as failed.
   Nanos next_greeting_{};
   std::uint64_t moved_at_ms_ = 0;  ///< Cluster time since which this server leads at a new address.
-  std::set<std::string> departing_;  ///< Ids whose leave is being carried out.
-  std::string blocked_;              ///< Said last about dead servers that stay.
+  std::set<std::string> departing_;       ///< Ids whose leave is being carried out.
+  std::set<std::string> regaining_vote_;  ///< Ids for ServerFacts::regains_vote.
+  std::string blocked_;                   ///< Said last about dead servers that stay.
   Repeats said_;
   Stability stability_;
 };

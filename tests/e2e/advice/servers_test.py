@@ -132,6 +132,7 @@ class Servers(AdviceCase):
         self.shrink("failed_server=3s,dead_server=3s")
         leader = self.start(3)
         victim = self.site.followers()[0]
+        self.shell("conclave operator autopilot set-config -min-quorum=2")
         victim.kill()
         self.follow("server_missing")
         self.ends("server_missing")

@@ -46,9 +46,7 @@ def snapshots_received(member):
 
 class Histories(unittest.TestCase):
     def setUp(self):
-        # On a busy machine, a follower is away for so long that autopilot would remove it.
         self.cluster = EtcdCluster(3, {"etcd": {"progress_notify_interval": "200ms"},
-                                       "autopilot": {"cleanup_dead_servers": False},
                                        **QUICK_ELECTIONS, **SHORT_LOG})
         self.addCleanup(self.cluster.close)
         self.cluster.start()

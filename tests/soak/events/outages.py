@@ -37,7 +37,7 @@ def cut_off(run: Run, *hosts: Host) -> None:
 
 @event("network", unless="single")
 def follower_outage(run: Run, rnd: Random) -> None:
-    """A running follower is cut off until autopilot has removed it."""
+    """A running follower is cut off until autopilot counts it as dead."""
     cut_off(run, follower(run, rnd))
 
 
@@ -50,7 +50,7 @@ def minority_outage(run: Run, rnd: Random) -> None:
 
 @event("processes", unless="single")
 def paused_server_outage(run: Run, rnd: Random) -> None:
-    """A server is suspended until autopilot has removed it."""
+    """A server is suspended until autopilot counts it as dead."""
     with paused(rnd.choice(run.cluster.servers)):
         outlast(run)
 

@@ -169,6 +169,16 @@ TEST_F(Shell, wait_healthy_reports_the_cause_on_timeout) {
   answer_once(200, "{}");
   EXPECT_EQ(run({"operator", "wait-healthy", "-timeout=0s"}), 2);
   EXPECT_EQ(err(), "Not healthy after 0s: unhealthy servers: b\n");
+  answer_once(429, R"({"Servers":[{"Name":"b","SerfStatus":"failed","Voter":true}]})");
+  answer_once(200, "{}");
+  EXPECT_EQ(run({"operator", "wait-healthy", "-timeout=0s"}), 2);
+  EXPECT_TRUE(err().contains("Start b, join a replacement, or run `conclave force-leave b`"));
+  answer_once(200, R"({"Healthy":true,"Servers":[{"ID":"1","Address":"10.0.0.1:8300",
+                       "Leader":true,"Voter":true,"Healthy":true}]})");
+  answer_once(200, R"({"Config":{"NodeID":"1"},
+                       "DebugConfig":{"RPCAdvertiseAddr":"tcp://10.0.0.2:8300"}})");
+  EXPECT_EQ(run({"operator", "wait-healthy", "-timeout=0s"}), 2);
+  EXPECT_TRUE(err().contains("still lists this server at 10.0.0.1:8300")) << err();
   answer_once(200, R"({"Healthy":true,"Servers":[{"Name":"c","Healthy":true}]})");
   answer_once(200, "{}");
   EXPECT_EQ(run({"operator", "wait-healthy", "-timeout=0s"}), 2);

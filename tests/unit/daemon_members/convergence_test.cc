@@ -30,6 +30,7 @@ TEST_P(Convergence, only_an_operator_keeps_a_server_out) {
   constexpr Nanos outages[] = {1s, 10s, 70s, 2h, 100h};
   Rng rng(static_cast<std::uint64_t>(GetParam()));
   start_three();
+  if (GetParam() % 2 == 0) permit_two_voters();
   TestNode* victim = &node(3);
   for (bool is_removed = false; !is_removed;) {
     cut_off(*victim);
@@ -72,6 +73,7 @@ TEST_F(Convergence, the_leader_finds_a_server_whose_peers_were_all_replaced) {
 
 TEST_F(Convergence, a_server_that_has_missed_the_upgrade_is_told_so) {
   start_three();
+  permit_two_voters();
   node(1).membership->parts().options.access.seal = Seal::open("").value();
   cut_off(node(3));
   pass_in_rounds(70s);
@@ -84,6 +86,20 @@ TEST_F(Convergence, a_server_that_has_missed_the_upgrade_is_told_so) {
   restart(node(3), options(3));
   run(10s);
   EXPECT_EQ(voters(node(1)), 3U);
+}
+
+TEST_F(Convergence, a_dead_voter_stays_while_another_gets_a_new_disk) {
+  start_three();
+  start_joining(4, {"10.0.0.1"});
+  start_joining(5, {"10.0.0.1"});
+  run(15s);
+  cut_off(node(5));
+  stop(node(4));
+  pass_in_rounds(70s);
+  start_joining(4, {"10.0.0.1"});
+  run(20s);
+  EXPECT_EQ(node(4).status(), "alive");
+  EXPECT_EQ(voters(node(1)), 5U);
 }
 
 TEST_F(Convergence, the_member_table_forgets_all_dead_servers_but_the_latest) {

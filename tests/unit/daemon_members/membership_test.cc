@@ -281,8 +281,12 @@ TEST_F(MembershipTest, force_leave_of_a_living_node_is_refuted) {
 TEST_F(MembershipTest, autopilot_removes_the_dead_and_the_table_forgets_those_given_up) {
   start_three();
   stop(node(3));
-  run(seconds(60));
+  run(seconds(15));
+  clock.now += hours(73);
+  run(seconds(2));
   EXPECT_TRUE(in_configuration(node(3)));
+  EXPECT_EQ(node(3).status(), "failed");
+  start_joining(4, {"10.0.0.1"});
   run(seconds(15));
   EXPECT_FALSE(in_configuration(node(3)));
   EXPECT_EQ(node(3).status(), "left");

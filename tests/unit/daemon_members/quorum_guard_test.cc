@@ -88,6 +88,7 @@ class QuorumGuard : public MembershipTest,
 TEST_P(QuorumGuard, a_vote_is_taken_only_if_a_living_majority_remains) {
   const auto [route, third] = GetParam();
   start_three();
+  if (route == Route::autopilot_demotes) permit_two_voters();
   node(3).is_disk_hung = third != Third::healthy;
   if (third == Third::dead) stop(node(3));
   const auto result = take(route);

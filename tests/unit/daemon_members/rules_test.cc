@@ -203,6 +203,17 @@ TEST_F(Autopilot, a_read_replica_gets_no_vote_and_loses_one_that_it_has) {
   EXPECT_EQ(autopilot_plan(facts).successor, id(1));
 }
 
+TEST_F(Autopilot, a_read_replica_keeps_the_third_vote) {
+  facts.servers[2].member->tags["read_replica"] = "1";
+  EXPECT_TRUE(autopilot_plan(facts).changes.empty());
+}
+
+TEST_F(Autopilot, zones_make_spares_of_surplus_voters) {
+  for (const int n : {4, 5}) add(n, raft::Suffrage::voter);
+  for (std::size_t n = 0; n < facts.servers.size(); ++n) facts.servers[n].zone = "abcaa"[n];
+  EXPECT_EQ(autopilot_plan(facts).changes.size(), 2u);
+}
+
 TEST_F(Autopilot, a_server_that_has_never_answered_gets_no_vote) {
   add(4, raft::Suffrage::learner);
   facts.servers[3].caught_up_for = seconds(60);
@@ -232,6 +243,7 @@ TEST_F(Autopilot, one_zone_still_has_three_voters) {
 }
 
 TEST_F(Autopilot, a_dead_server_is_removed_after_the_grace) {
+  add(4, raft::Suffrage::voter);
   fail(3, seconds(59));
   EXPECT_TRUE(autopilot_plan(facts).changes.empty());
   fail(3, seconds(60));
@@ -250,7 +262,8 @@ TEST_F(Autopilot, min_quorum_and_majority_keep_dead_voters) {
   AutopilotPlan plan = autopilot_plan(facts);
   EXPECT_TRUE(plan.changes.empty());
   EXPECT_TRUE(plan.blocked.contains("min_quorum"));
-  facts.config.min_quorum = 0;
+  facts.config.min_quorum = 2;
+  EXPECT_EQ(autopilot_plan(facts).removed, std::vector<std::string>{"n3"});
   facts.servers[1].member->status = static_cast<std::uint64_t>(Status::failed);
   facts.servers[1].member->since_time_ms = facts.now_ms;
   plan = autopilot_plan(facts);

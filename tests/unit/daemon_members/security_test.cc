@@ -306,6 +306,7 @@ TEST_F(SecurityTest, offline_node_can_return_unless_it_was_removed) {
 
 TEST_F(SecurityTest, a_server_that_autopilot_removed_is_revoked_only_by_force_leave) {
   start_servers(3);
+  permit_two_voters();
   close_up_to(enclosed, 3);
   stop(node(3));
   run(seconds(90));
@@ -317,6 +318,7 @@ TEST_F(SecurityTest, a_server_that_autopilot_removed_is_revoked_only_by_force_le
 
 TEST_F(SecurityTest, a_token_ends_when_autopilot_removes_its_server) {
   start_servers(3);
+  permit_two_voters();
   close_up_to(known, 3);
   const std::string staying = report_step(2, known)->security.token;
   const std::string leaving = report_step(3, known)->security.token;

@@ -187,6 +187,12 @@ class MembershipTest : public TestCluster {
     run(std::chrono::seconds(15));
     ASSERT_EQ(voters(node(1)), 3u);
   }
+  /// Lets autopilot take the third vote.
+  void permit_two_voters() {
+    api::AutopilotConfig config = node(1).options.autopilot;
+    config.min_quorum = 2;
+    ASSERT_TRUE(finish(node(1).propose({.body = SetAutopilot{.config = config}})));
+  }
   TestNode& node(std::size_t n) { return *nodes[n - 1]; }
   static std::size_t voters(const TestNode& node) {
     std::size_t count = 0;

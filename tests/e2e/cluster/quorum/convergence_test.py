@@ -20,7 +20,7 @@ def names(node, problem, subject):
 
 class Convergence(unittest.TestCase):
     def setUp(self):
-        self.cluster = Cluster(3)
+        self.cluster = Cluster(3, {"autopilot": {"min_quorum": 2}})
         for server in self.cluster.members:
             server.extra = {"addresses": {"https": free_address()}}
         self.enterContext(self.cluster)

@@ -127,6 +127,7 @@ class ForgetfulDisk(unittest.TestCase):
         self.leader.start(wait=False)
         self.expect_log(self.leader, "the history has split")
         self.expect_problem(self.third, "history_split", self.leader)
+        self.third.run("operator", "autopilot", "set-config", "-min-quorum=2")
         eventually(lambda: len(self.cluster.voters(self.third)) == 2, "it stays", self.cluster)
         eventually(lambda: [name for name, node in problems(self.third) if node == self.leader.node]
                    == ["history_split"], "the removed server gets other advice", self.cluster)
