@@ -5,6 +5,7 @@
 
 #include <vector>
 
+#include "base/run/file.h"
 #include "base/run/run_on.h"
 #include "daemon/core/replica/replica.h"
 #include "daemon/operations/problems/loopback.h"
@@ -42,6 +43,15 @@ void Server::add_node_facts(problems::NodeFacts& facts) {
   facts.etcd_needs_certificates = options_.reloadable.etcd_needs_certificates;
   const ReadinessFacts readiness = readiness_facts(replica_);
   if (!serves_stale_reads(readiness)) facts.not_ready = why_not_ready(readiness);
+  facts.id = options_.node_id;
+  for (const raft::Server& server : raft_.configuration().servers)
+    facts.server_ids.push_back(server.id.value);
+  facts.is_empty = facts.server_ids.empty();
+  if (hears_leader(readiness) && !facts.is_empty) {
+    facts.leader_id = replica_.leader().is_leader ? facts.id : replica_.leader().leader_id;
+  } else {
+    facts.has_left = path_exists(membership_.parts().options.left_path);
+  }
   facts.bootstrap_expect = membership_.bootstrap_expect();
   facts.refused_nodes = membership_.parts().refused.list(clock_.boot_now());
   facts.refused_nodes.merge(listener_.refused_nodes().list(clock_.boot_now()));

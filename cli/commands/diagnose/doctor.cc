@@ -309,6 +309,8 @@ Result<int> run_doctor(const Invocation& call) {
   for (api::Problem& problem : host_problems(host_files(call, client, is_agent_down))) {
     report.add(std::move(problem));
   }
+  // The host's problems say why the agent is down, so they come first.
+  if (is_agent_down) std::ranges::rotate(report.problems, report.problems.begin() + 1);
   call.out << (call.wants_json() ? report_as_json(report) : report_as_text(report));
   return report.problems.empty() ? exit_ok : exit_nothing_matched;
 }

@@ -165,8 +165,8 @@ const std::vector<Rule>& all_rules() {
   static const std::vector<Rule> rules = [] {
     std::vector<Rule> all;
     for (const auto table :
-         {quorum_rules(), node_rules(), client_rules(), security_rules(), workload_rules(),
-          datacenter_rules(), protocol_rules(), backup_rules()}) {
+         {outage_rules(), quorum_rules(), node_rules(), client_rules(), security_rules(),
+          workload_rules(), datacenter_rules(), protocol_rules(), backup_rules()}) {
       all.insert(all.end(), table.begin(), table.end());
     }
     return all;
@@ -182,6 +182,7 @@ api::ProblemReport evaluate(const Facts& facts) {
                             .services = facts.state.services,
                             .notes = backup_notes(facts)};
   for (const Rule& rule : all_rules()) add_problems(rule, facts, report);
+  put_causes_first(facts, report.problems);
   for (std::string& note : peer_notes(facts)) report.notes.push_back(std::move(note));
   for (std::string& note : replica_id_notes(facts)) report.notes.push_back(std::move(note));
   if (facts.accepts_any_node && facts.security && facts.security->step == "open") {

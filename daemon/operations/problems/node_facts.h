@@ -114,6 +114,11 @@ struct NodeFacts {
   double keyring_unfinished_s = 0;  ///< Time since its encryption keys changed; 0 with one key.
   api::ClientPressure clients = {};
   std::vector<api::CrowdedPool> crowded_pools = {};
+  std::string id = {};
+  std::string leader_id = {};  ///< "" unless it leads, or has just heard from the leader.
+  std::vector<std::string> server_ids = {};  ///< The servers of its Raft configuration.
+  bool is_empty = false;                     ///< It has no log yet, so it cannot vote.
+  bool has_left = false;                     ///< It ran `leave`, and has not rejoined.
 
   static constexpr auto fields() {
     using api::field;
@@ -162,6 +167,11 @@ struct NodeFacts {
                            field(0, "UnusedClientCAs", &N::unused_client_cas),
                            field(0, "EtcdNeedsCertificates", &N::etcd_needs_certificates),
                            field(0, "KeyringUnfinished", &N::keyring_unfinished_s),
+                           field(0, "ID", &N::id),
+                           field(0, "LeaderID", &N::leader_id),
+                           field(0, "ServerIDs", &N::server_ids),
+                           field(0, "Empty", &N::is_empty),
+                           field(0, "HasLeft", &N::has_left),
                            field(0, "Clients", &N::clients),
                            field(0, "CrowdedPools", &N::crowded_pools)};
   }

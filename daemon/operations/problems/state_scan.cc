@@ -42,7 +42,8 @@ FailingCheck failing_check(const api::HealthCheck& check) {
   while (length > 0 && length < output.size() && (output[length] & 0xC0) == 0x80) --length;
   return {.node = check.node,
           .name = check.name.empty() ? check.check_id : check.name,
-          .output = std::string(output.substr(0, length))};
+          .output = std::string(output.substr(0, length)),
+          .maintenance_of = is_maintenance(check) ? std::optional(check.service_id) : std::nullopt};
 }
 
 void scan_members(const ReadRows& rows, StateFacts& facts) {

@@ -20,6 +20,8 @@ struct FailingCheck {
   std::string node = {};
   std::string name = {};
   std::string output = {};  ///< The beginning of its first line.
+  /// Set for maintenance: the ID of the instance, or "" for the whole node.
+  std::optional<std::string> maintenance_of = {};
 };
 
 struct FailingService {

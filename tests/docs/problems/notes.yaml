@@ -20,10 +20,17 @@ problems:
         A server's log [contradicts the leader's](../operate/recovery.md#a-disk-that-forgets), and
         it has stopped serving.
     no_leader:
-      when: The answering server knows no leader, so writes fail.
+      when: Neither the answering server nor any server that it reaches has a leader.
+      5: >-
+        A problem that explains this is listed first, as critical. Without one, start the stopped
+        servers, or repair the network.
       more: >-
         `conclave doctor` on each server names those that it cannot reach. If they are lost for
         good, [recover from a lost majority](../operate/recovery.md#recover-from-a-lost-majority).
+    server_left:
+      when: The answering server has run `leave`, or the other servers no longer list it.
+    server_cut_off:
+      when: The answering server has no leader, but another server has one.
     cluster_exists:
       when: >-
         The answering server would begin or continue a second cluster, and has found
@@ -46,10 +53,11 @@ problems:
     server_unreachable:
       when: >-
         A server is stopped, hangs, or cannot be reached at its address. It ends when the server
-        returns, or is removed by autopilot or `force-leave`.
+        returns, is replaced, or is forced to leave.
+      5: ""
       2: another server
       3: it
-      more: See [Replace a server](../operate/servers.md#replace-a-server).
+      more: See [A dead server](../operate/servers.md#a-dead-server).
     no_failure_tolerance:
       when: There are three or more servers, and one more failure will stop all writes.
       more: If a server is lost, [replace it](../operate/servers.md#replace-a-server).
@@ -215,6 +223,7 @@ problems:
   Services, jobs, queues and locks:
     service_down:
       when: Every instance of a service is critical, so DNS returns none, except in panic mode.
+      1: If the cause is maintenance, `conclave maint -disable` ends it.
     service_in_panic:
       when: A service is down, and is served in [panic mode](discovery.md#panic-mode).
     service_degraded:

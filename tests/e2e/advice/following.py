@@ -42,7 +42,7 @@ DEADLINE_S = 150
 PAUSE_S = 2  # Each attempt starts a process.
 # A report with one of these says nothing about the problems that it lacks.
 PARTIAL = {"agent_not_responding", "agent_cut_off", "not_bootstrapped", "no_leader", "not_checked",
-           "server_unreachable"}
+           "server_unreachable", "server_left", "server_cut_off"}
 QUICK_VOTES = {"autopilot": {"server_stabilization_time": "200ms"}}
 
 full_run = unittest.skipUnless(os.environ.get("CONCLAVE_ALL_ADVICE"), "scripts/test-full runs it")

@@ -62,6 +62,22 @@ class Servers(AdviceCase):
         self.ends("server_unreachable")
         self.site.wait_for_voters(self.node.node, "hidden")
 
+    @follows("server_left", "server_cut_off")
+    def test_a_server_is_out_while_the_others_serve(self) -> None:
+        leader = self.start(3)
+        self.node = self.site.followers()[0]
+        self.shell(f"conclave operator raft remove-peer -id {self.node.id()}", leader)
+        self.follow("server_left", ADDRESS=leader.join_address)
+        self.ends("server_left")
+        self.site.wait_until_complete()
+
+        self.node.stop()
+        configure(self.node, advertise_addr="127.0.0.9")
+        self.node.start(wait=False)
+        self.follow("server_cut_off", shows="127.0.0.9")
+        restart(self.node, advertise_addr="127.0.0.1")
+        self.ends("server_cut_off")
+
     @full_run
     @follows("not_bootstrapped", "two_servers", "read_replica_votes")
     def test_a_cluster_grows(self) -> None:

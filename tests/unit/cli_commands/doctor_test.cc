@@ -104,6 +104,7 @@ TEST_F(DoctorShell, checks_local_files_when_the_agent_is_unreachable) {
   EXPECT_EQ(run({"doctor", "-config", testing::TempDir(), "-data-dir=/nowhere"}), 2);
   EXPECT_TRUE(out().contains("is not responding: connection refused")) << out();
   EXPECT_TRUE(out().contains("a.hcl:1:2: unexpected }\n    conclave validate ")) << out();
+  EXPECT_TRUE(out().starts_with("! The configuration on this host is invalid")) << out();
   // A file that this user may not read is not a fault.
   configuration_ = fail(ErrorCode::io, "permission denied");
   EXPECT_EQ(run({"doctor", "-config", testing::TempDir(), "-data-dir=/nowhere"}), 2);

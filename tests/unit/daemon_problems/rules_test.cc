@@ -31,13 +31,26 @@ const Cause causes[] = {
     {"not_bootstrapped", "s1",
      [](Facts& f) { f = {.self = "s1", .nodes = {{.name = "s1", .bootstrap_expect = 3}}}; },
      "wait for 3 servers"},
-    {"no_leader", "", [](Facts& f) { f.leader = ""; }, "2 of its 3 servers must be running"},
     {"two_histories", "",
      [](Facts& f) {
        f.nodes[1].other_histories["10.0.0.9:8300"] = "why";
        f.nodes[0].foreign_servers["10.0.0.9"] = "it calls";
      },
      "a holder in each: why."},
+    {"no_leader", "", [](Facts& f) { f.leader = ""; }, "2 of the 3 servers must be running"},
+    {"server_left", "s1",
+     [](Facts& f) {
+       f.leader = "";
+       f.nodes[1].leader_id = "2";
+     },
+     "s1 was removed from the cluster"},
+    {"server_cut_off", "s1",
+     [](Facts& f) {
+       f.leader = "";
+       f.nodes[1].leader_id = "2";
+       f.nodes[1].server_ids = {f.nodes[0].id};
+     },
+     "has a leader, as s2 reports"},
     {"foreign_server", "s2", [](Facts& f) { f.nodes[1].foreign_servers["10.0.0.9:8301"] = "why"; },
      "with 10.0.0.9:8301, but they are separate clusters"},
     {"server_unreachable", "s2", [](Facts& f) { f.servers[1].is_unreachable = true; },
@@ -195,6 +208,11 @@ const Cause causes[] = {
 
     {"service_down", "web", [](Facts& f) { f.state.failing_services = {{"web", 2, 2}}; },
      "No healthy instances of web."},
+    {"service_down", "web",
+     [](Facts& f) {
+       f.state.failing_services = {{"web", 1, 1, FailingCheck{.maintenance_of = "web-1"}}};
+     },
+     "`conclave maint -disable -service web-1`"},
     {"service_in_panic", "web",
      [](Facts& f) {
        f.state.failing_services = {{.name = "web", .instances = 1, .is_in_panic = true}};

@@ -67,7 +67,7 @@ TEST_F(StateScan, maintenance_explains_only_a_service_that_is_down) {
   const StateFacts facts = scan_state(rows, {});
   EXPECT_TRUE(facts.node_checks.empty());
   ASSERT_EQ(facts.failing_services.size(), 1u);
-  EXPECT_TRUE(facts.failing_services[0].check);
+  EXPECT_EQ(facts.failing_services[0].check.value().maintenance_of, "web");
   node("m");
   service("m", "web");
   EXPECT_FALSE(scan_state(rows, {}).failing_services.at(0).check);

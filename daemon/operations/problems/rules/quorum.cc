@@ -7,6 +7,7 @@
 
 #include "base/core/host_port.h"
 #include "base/core/humanize.h"
+#include "base/core/printable.h"
 #include "daemon/cluster/members/setting_differences.h"
 #include "daemon/core/command/feature_level.h"
 #include "daemon/operations/problems/rules/rule.h"
@@ -58,16 +59,6 @@ Cases history_split(const Facts& facts) {
     if (node.split_index > 0) cases.push_back({node.name, {std::to_string(node.split_index)}});
   }
   return cases;
-}
-
-Cases no_leader(const Facts& facts) {
-  std::vector<std::string> voters;
-  for (const ServerFacts& server : facts.servers) {
-    if (server.is_voter) voters.push_back(server.address);
-  }
-  return only_if(facts.leader.empty() && !facts.servers.empty() && cluster_exists(facts).empty(),
-                 {std::to_string(voters.size() / 2 + 1), std::to_string(voters.size()),
-                  in_words(voters, voters.size())});
 }
 
 Cases two_histories(const Facts& facts) {
@@ -125,6 +116,7 @@ std::string last_refusal(const Facts& facts, const std::string& address) {
 }
 
 Cases server_unreachable(const Facts& facts) {
+  if (is_out(facts)) return {};
   const auto refused = refused_nodes(facts);
   Cases cases;
   for (const ServerFacts& server : facts.servers) {
@@ -132,7 +124,14 @@ Cases server_unreachable(const Facts& facts) {
     if (has_split(facts, server.name)) continue;
     const HostPort at = split_host_port(server.address).value_or(HostPort{server.address});
     const std::string refusal = last_refusal(facts, server.address);
-    cases.push_back({server.name, {at.host, facts.self, server.address, refusal}});
+    const std::string if_lost =
+        facts.leader.empty()
+            ? ""
+            : fmt::format(
+                  " If its host is lost, join a new server in its place. To go on with fewer "
+                  "servers, run `conclave force-leave {}`.",
+                  shell_operand(server.name));
+    cases.push_back({server.name, {at.host, facts.self, server.address, refusal, if_lost}});
     if (!refusal.empty()) cases.back().command = "journalctl -u conclave-server";
   }
   return cases;
@@ -298,14 +297,6 @@ constexpr Rule quorum_table[] = {
      "Stop it and copy its data directory; a recovery of that copy lets you read those writes. "
      "Then empty the original and start the server, which fetches the leader's history.",
      "conclave operator rebuild -copy -data-dir COPY"},
-    {"no_leader", Severity::critical, Kind::cluster, no_leader,
-     "The cluster has no leader, so writes fail. {1} of its {2} servers must be running and able "
-     "to reach each other: {3}.",
-     "Start the stopped servers; one with an empty data directory does not count. If the majority "
-     "is lost for good, stop the survivors and run `conclave operator rebuild` on one of them. "
-     "If the cluster has been rebuilt already, do neither, and join it. Services, jobs and backups "
-     "are not checked until there is a leader.",
-     "systemctl start conclave-server", Audience::anyone},
     {"two_histories", Severity::critical, Kind::cluster, two_histories,
      "Two histories of this cluster run, so a lock can have a holder in each: {1}.",
      "Choose the one to keep; the writes of the other are not merged. This command keeps the "
@@ -321,7 +312,7 @@ constexpr Rule quorum_table[] = {
     {"server_unreachable", Severity::critical, Kind::node, server_unreachable,
      "Server {0} ({1}) is not responding.{4}",
      "Start it if it is stopped. If it runs, it hangs or {2} cannot reach {3}: check the firewall "
-     "and its advertise address. If its host is lost, replace it.",
+     "and its advertise address.{5}",
      "systemctl start conclave-server", Audience::readers},
     {"no_failure_tolerance", Severity::critical, Kind::cluster, no_failure_tolerance,
      "One more server failure will stop all writes.",
@@ -354,8 +345,8 @@ constexpr Rule quorum_table[] = {
      "Two servers are no safer than one: if either fails, writes stop.", "Add a third.{1}",
      "conclave agent -server -data-dir DIR -retry-join ADDRESS"},
     {"read_replica_votes", Severity::warning, Kind::node, read_replica_votes,
-     "{0} is a read replica, but keeps its vote until enough other voters are healthy.", "",
-     "conclave operator autopilot state"},
+     "{0} is a read replica, but keeps its vote until enough other voters are healthy.",
+     "Start the stopped voters, or add a server.", "conclave operator autopilot state"},
     {"leader_unstable", Severity::warning, Kind::cluster, leader_unstable,
      "The servers have elected {1} leaders in the last hour.",
      "Check their disks, their load and the network between them.", "conclave top"},

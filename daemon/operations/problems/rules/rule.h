@@ -54,6 +54,7 @@ struct Rule {
 };
 
 // Within a severity, problems are listed in the order of these tables and of their rows.
+std::span<const Rule> outage_rules();
 std::span<const Rule> quorum_rules();
 std::span<const Rule> node_rules();
 std::span<const Rule> client_rules();
@@ -72,6 +73,13 @@ std::vector<std::string> peer_notes(const Facts& facts);
 /// A line for each default ID that replicas share. These lines name services.
 std::vector<std::string> replica_id_notes(const Facts& facts);
 inline constexpr std::string_view replica_id_note_prefix = "Shared ID: ";
+
+/// Whether the cluster may be going on without the examining node, whose list of servers is then
+/// old.
+bool is_out(const Facts& facts);
+
+/// Moves the problems that explain the lack of a leader to the front, and makes them critical.
+void put_causes_first(const Facts& facts, std::vector<api::Problem>& problems);
 
 /// Whether the server has just joined, keeps up, and only waits for autopilot to give it a vote.
 bool awaits_vote(const ServerFacts& server, Nanos unix_now);

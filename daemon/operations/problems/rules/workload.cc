@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "base/core/humanize.h"
+#include "base/core/printable.h"
 #include "daemon/operations/problems/rules/rule.h"
 
 namespace conclave::daemon::problems {
@@ -22,7 +23,13 @@ Cases service_down(const Facts& facts) {
   Cases cases;
   for (const FailingService& service : facts.state.failing_services) {
     if (service.critical < service.instances) continue;
-    cases.push_back({.object = service.name, .check = service.check});
+    std::string remedy;
+    if (service.check && service.check->maintenance_of) {
+      const std::string& id = *service.check->maintenance_of;
+      remedy = fmt::format("To end the maintenance, run `conclave maint -disable{}` on its node.",
+                           id.empty() ? "" : " -service " + shell_word(id));
+    }
+    cases.push_back({.object = service.name, .values = {remedy}, .check = service.check});
   }
   return cases;
 }
@@ -169,7 +176,7 @@ Cases lock_contended(const Facts& facts) {
 
 constexpr Rule workload_table[] = {
     {"service_down", Severity::critical, Kind::service, service_down,
-     "No healthy instances of {0}.", "", "conclave why {0}", Audience::readers},
+     "No healthy instances of {0}.", "{1}", "conclave why {0}", Audience::readers},
     {"service_in_panic", Severity::warning, Kind::service, service_in_panic,
      "{0} is in panic mode, so its critical instances get traffic.", "", "conclave why {0}",
      Audience::readers},

@@ -58,8 +58,8 @@ class ThreeServers(unittest.TestCase):
         eventually(lambda: left.known_leader() == "", "there is a leader", self.cluster)
         shown = left.run("doctor", *HERE)
         self.assertEqual(shown.returncode, 2, shown.stderr)
-        self.assertIn("! The cluster has no leader, so writes fail. 2 of its 3 servers "
-                      "must be running", shown.stdout)
+        self.assertIn(f"! Server {left.node} has no leader, so writes to it fail.", shown.stdout)
+        self.assertIn("2 of the 3 servers must be running", shown.stdout)
         self.assertIn(left.rpc_address, shown.stdout)
         left.kill()
         shown = left.run("doctor", *HERE)
