@@ -48,6 +48,32 @@ def minority_outage(run: Run, rnd: Random) -> None:
     cut_off(run, leader, *others[:len(others) // 2 - 1], run.cluster.agents[1])
 
 
+@event(EVERYTHING, unless="single")
+def removed_minority_returns(run: Run, rnd: Random) -> None:
+    """The operator lets autopilot remove a minority that is cut off. It rejoins by itself."""
+    set_config = ("operator", "autopilot", "set-config")
+    run.cluster.has_min_quorum = True
+    run.cluster.operate(*set_config, f"-min-quorum={len(run.cluster.servers) // 2 + 1}")
+    minority_outage(run, rnd)
+    run.cluster.settle()
+    run.cluster.operate(*set_config, "-min-quorum=0")
+    run.cluster.has_min_quorum = False
+
+
+@event(EVERYTHING, unless="single previous")
+def minorities_take_turns(run: Run, rnd: Random) -> None:
+    """A minority stays dead for long. Another dies before it returns, and the rest must serve."""
+    servers = rnd.sample(run.cluster.servers, len(run.cluster.servers))
+    minority = len(servers) // 2
+    with killed(*servers[:minority]):
+        outlast(run)
+        for server in servers[-minority:]:
+            server.kill()
+    hold(run, MARGIN_S)
+    for server in servers[-minority:]:
+        server.start()
+
+
 @event("processes", unless="single")
 def paused_server_outage(run: Run, rnd: Random) -> None:
     """A server is suspended until autopilot counts it as dead."""

@@ -19,6 +19,7 @@ class Datacenter:
         self.site, self.name, self.patience = site, name, site.patience
         self.token = ""  # The management token, once the cluster is secured.
         self.size = servers
+        self.has_min_quorum = False
         self.omitted_settings: set[str] = set()
         self.servers = [Host(self, f"{prefix}server-{n}", True) for n in range(servers)]
         self.agents = [Host(self, f"{prefix}agent-{n}", False) for n in range(agents)]
@@ -57,6 +58,10 @@ class Datacenter:
 
     def healthy(self):
         return [server for server in self.servers if server.is_healthy()]
+
+    def may_remove_dead_voters(self) -> bool:
+        """Earlier releases always do. A second event may change the number of servers."""
+        return self.has_min_quorum or "previous" in self.site.traits or self.site.has_two_events
 
     def voting(self) -> list[Host]:
         """The healthy servers, without those that may still be rejoining after a long fault."""

@@ -135,7 +135,8 @@ class Host(Endpoint):
             if self.absences and since < self.absences[-1][1] + RECONNECT_S:
                 since = self.absences[-1][0]
             self.absences.append((since, now))
-            self.may_lack_vote |= now - since > self.site.seconds["dead_server"]
+            self.may_lack_vote |= (now - since > self.site.seconds["dead_server"]
+                                   and self.cluster.may_remove_dead_voters())
             self.away_since = None
 
     def away_s(self) -> float:
