@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "api/model/operator.h"
+#include "daemon/cluster/members/async_mutex.h"
 #include "daemon/cluster/members/foreign_servers.h"
 #include "daemon/cluster/members/history/note.h"
 #include "daemon/cluster/members/history/rule.h"
@@ -101,6 +102,9 @@ class HistoryGuard {
   std::map<std::string, std::string> backups_seen_;  ///< The first sighting's detail, by place.
   std::optional<HistoryFork> fork_;
   std::function<void(const std::string&)> on_stopped_;
+  static constexpr std::size_t waiting_retirements_max = 8;
+  AsyncMutex retirements_{parts_.main, parts_.clock, waiting_retirements_max,
+                          membership_call_timeout};
   bool has_warned_of_backups_ = false;
   // Boot times; zero = never.
   Nanos serves_since_{};

@@ -26,10 +26,11 @@ Task<Result<api::RetirementReport>> HistoryGuard::retire(std::string address, bo
   if (!parts_.main.is_here())
     co_return co_await run_on(parts_.main, retire(std::move(address), is_dry_run));
   if (job_ == nullptr || holds_back() || !parts_.raft.is_leader()) co_return fail_without_leader();
-  if (retired_at_ == Nanos::max())
-    co_return fail(ErrorCode::conflict, "another retirement is under way. Try again");
+  if (is_dry_run) co_return co_await retire_as_leader(std::move(address), true);
+  // The work of an interrupted command goes on here, and the repeated command waits for it.
+  CONCLAVE_CO_TRY_ASSIGN(const auto turn, co_await retirements_.take());
   retired_at_ = Nanos::max();
-  auto report = co_await retire_as_leader(std::move(address), is_dry_run);
+  auto report = co_await retire_as_leader(std::move(address), false);
   retired_at_ = parts_.clock.boot_now();
   co_return report;
 }
