@@ -18,6 +18,7 @@
 #include "daemon/core/request/authorization/restored_access.h"
 #include "daemon/core/request/authorization/restored_objects.h"
 #include "daemon/core/snapshot/access_rows.h"
+#include "daemon/core/tables/federation.h"
 #include "daemon/core/tables/single_rows.h"
 
 namespace conclave::cli {
@@ -108,11 +109,16 @@ Result<void> BackupRebuild::take_newest_security(ClusterBackups& backups) {
   CONCLAVE_TRY_ASSIGN(report_.deletions, keys_missing_in(state_, newest));
   cluster_ = std::move(newest.rows);
   const auto security = daemon::read_security(cluster_).value_or(api::ClusterSecurity{});
+  const api::Federation federation = daemon::read_federation(cluster_);
+  const auto is_other_primary = [&](const api::Datacenter& one) {
+    return one.name == federation.primary && one.cluster_id != cluster_id_;
+  };
   const daemon::RestoreTarget target{
       .rows = daemon::access_rows_of(cluster_),
       .revoked = security.revoked,
       .has_access_control = daemon::read_meta(cluster_).acl_index != 0,
-      .now = succession_.now};
+      .now = succession_.now,
+      .follows_primary = std::ranges::any_of(federation.datacenters, is_other_primary)};
   access_ = daemon::restore_access(access_, target).rows;
   daemon::note_returning_objects(access_, target.rows, report_.returning);
   return {};

@@ -279,6 +279,27 @@ class SecuredDatacenters(unittest.TestCase):
             for token, status in ((later, 200), (newer, 200), (revoked, 403)):
                 one.wait_for("/v1/acl/token/self", status=status, token=token["SecretID"])
 
+    def test_a_restored_former_primary_keeps_the_deletions_of_its_successor(self) -> None:
+        dc1, dc2 = self.dc1, self.dc2
+        dc1.secure()
+        dc2.secure()
+        self.world.link("dc2", "dc1")
+        revoked, kept = (dc1.new_token(name, WRITE % "one") for name in ("old", "kept"))
+        local = dc1.new_token("local", WRITE % "one", Local=True)
+        file = f"{self.enterContext(tempfile.TemporaryDirectory())}/dc1.snap"
+        dc1.operate("snapshot", "save", file)
+        dc1.operate("cluster", "move-primary", "dc2")
+        dc1.must("DELETE", f"/v1/acl/token/{local['AccessorID']}")
+        dc2.must("DELETE", f"/v1/acl/policy/{revoked['Policies'][0]['ID']}")
+        dc2.must("DELETE", f"/v1/acl/token/{revoked['AccessorID']}")
+        dc1.wait_for("/v1/acl/token/self", status=403, token=revoked["SecretID"])
+        dc1.operate("snapshot", "restore", file)
+        for token, status in ((local, 200), (kept, 200), (revoked, 403)):
+            dc1.wait_for("/v1/acl/token/self", status=status, token=token["SecretID"])
+        self.assertNotIn("old", [one["Name"] for one in dc1.must("GET", "/v1/acl/policies").json()])
+        dc2.must("DELETE", f"/v1/acl/token/{kept['AccessorID']}")
+        dc1.wait_for("/v1/acl/token/self", status=403, token=kept["SecretID"])
+
     def test_an_old_primary_follows_when_it_is_back(self):
         dc1, dc2 = self.dc1, self.dc2
         dc1.secure()

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <optional>
 #include <span>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "api/acl/built_in.h"
 #include "api/acl/rules.h"
 #include "base/core/text.h"
+#include "daemon/core/request/authorization/grants.h"
 #include "daemon/core/request/authorization/restored_objects.h"
 #include "daemon/core/state/acl.h"
 #include "daemon/core/state/commands.h"
@@ -72,10 +74,12 @@ class AccessMerge {
       keep_all("Global tokens are shared with " + some_of(target_.sharers));
     } else if (!in_snapshot.empty()) {
       keep_admin_token(in_snapshot);
+      const bool was_primary = target_.follows_primary && yield_tokens(in_snapshot);
       note_source(in_snapshot);
       keep_node_secrets(in_snapshot);
       keep_management(in_snapshot);
       keep_anonymous();
+      if (was_primary) yield_policies_and_roles();
       note_policies();
     }
     finish_meta();
@@ -129,6 +133,47 @@ class AccessMerge {
     if (!target_.has_access_control || std::erase_if(in_snapshot, is_admin) == 0) return;
     write({.removed = {{AclKind::token, std::string(api::admin_token_id)}}});
     notes_.emplace_back("Not restored: the admin token. `conclave acl token admin` creates one.");
+  }
+
+  /// An object that has become a copy stays one, and one that has been deleted stays deleted.
+  template <class T>
+  void yield_object(T object, const std::optional<T>& present, AclRemoval removal) {
+    if (!present) {
+      write({.removed = {std::move(removal)}});
+    } else if (!present->copied_from.empty()) {
+      if constexpr (requires { object.policies; }) complete_links(rows_, object);
+      object.copied_from = present->copied_from;
+      write({.objects = {std::move(object)}});
+    }
+  }
+
+  /// Returns whether the snapshot has global tokens of its own, as only that of a primary does.
+  bool yield_tokens(Tokens& in_snapshot) {
+    bool was_primary = false;
+    for (const api::AclToken& token : in_snapshot) {
+      if (token.local || !token.copied_from.empty() || !is_live(snapshot_, token, target_.now))
+        continue;
+      was_primary = true;
+      const std::string& id = token.accessor_id;
+      yield_object(token, find_acl_token(target_.rows, id), {AclKind::token, id});
+    }
+    std::erase_if(in_snapshot,
+                  [&](const auto& token) { return !find_acl_token(rows_, token.accessor_id); });
+    return was_primary;
+  }
+
+  void yield_policies_and_roles() {
+    visit_acl_roles(snapshot_, [&](const api::AclRole& role) {
+      yield_object(role, find_acl_role(target_.rows, role.id), {AclKind::role, role.id});
+      return true;
+    });
+    visit_acl_policies(snapshot_, [&](const api::AclPolicy& one) {
+      yield_object(one, find_acl_policy(target_.rows, one.id), {AclKind::policy, one.id});
+      return true;
+    });
+    notes_.emplace_back(
+        "This datacenter was a primary at the time of the snapshot, and follows another one now: "
+        "global tokens, policies and roles that were deleted since then are not restored.");
   }
 
   void note_source(const Tokens& in_snapshot) {

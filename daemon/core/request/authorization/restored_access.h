@@ -9,6 +9,7 @@
 ///   - the management token of the operator that runs the restore, and all management
 ///     tokens if the snapshot has none;
 ///   - the anonymous token's policies, if the snapshot gives it no permissions;
+///   - the primary's deletions, see RestoreTarget::follows_primary;
 ///   - the fact that `acl bootstrap` was used.
 ///
 /// The server that receives the snapshot decides this once and writes the result into the file, so
@@ -34,6 +35,10 @@ struct RestoreTarget {
   std::vector<std::string> sharers = {};
   /// With sharers, no token or policy goes back: a revoked one would work again in all of them.
   bool keeps_shared = false;
+  /// It is a secondary datacenter, and the snapshot is its own. If it was a primary then, its
+  /// global objects have since become copies, and must not return as objects that no primary can
+  /// delete.
+  bool follows_primary = false;
 };
 
 struct RestoredAccess {

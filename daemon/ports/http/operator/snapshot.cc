@@ -98,6 +98,7 @@ Task<Result<SnapshotUpload::Arrived>> receive_snapshot(ServerContext* context,
   CONCLAVE_CO_TRY(co_await await_barrier(context, requester, api::ReadOptions{}));
   CONCLAVE_CO_TRY_ASSIGN(auto target, read_restore_target(*context, *requester));
   target.sharers = sharers_of_tokens(*context);
+  target.follows_primary = context->federation.is_secondary();
   target.keeps_shared = request->has_parameter("keep-shared");
   CONCLAVE_CO_TRY_ASSIGN(auto arrived,
                          co_await upload->finish(std::move(target), grace, is_dry_run));

@@ -201,6 +201,7 @@ Task<Result<SnapshotUpload::Arrived>> SnapshotUpload::finish(RestoreTarget targe
       .grace_ms =
           static_cast<std::uint64_t>(grace.value_or(Nanos{}) / std::chrono::milliseconds(1))};
   // Another cluster's snapshot is no earlier state of these tokens: a migration needs its own.
+  target.follows_primary = target.follows_primary && arrived.rules.knows_holders;
   target.keeps_shared = target.keeps_shared && arrived.rules.knows_holders;
   const Result<void> planned =
       co_await on_worker([target = std::move(target), present = std::move(present), is_dry_run,
