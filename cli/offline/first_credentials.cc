@@ -52,7 +52,7 @@ Result<NodeCredentials> issue_credentials(const NewServer& server, const std::st
                                                                 .domain = server.domain,
                                                                 .public_key = std::move(public_key),
                                                                 .revision = revision},
-                                                               "", security, seal, now));
+                                                               "", security, seal, {now}));
   return credentials;
 }
 

@@ -7,6 +7,7 @@
 #include <openssl/ssl.h>
 
 #include <openssl/x509v3.h>
+#include <algorithm>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
@@ -17,6 +18,9 @@
 #include "base/core/openssl_ptr.h"
 #include "base/core/pem.h"
 #include "base/net/tls/certified_node.h"
+#include "base/net/tls/misdated_peers.h"
+#include "base/net/tls/x509_build.h"
+#include "base/run/clock_readings.h"
 #include "base/run/file.h"
 
 namespace conclave {
@@ -269,12 +273,15 @@ int select_http2(SSL*, const unsigned char** chosen, unsigned char* chosen_size,
   return found == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
 }
 
+bool is_of_client(X509_STORE_CTX* chain) {
+  return SSL_is_server(static_cast<const SSL*>(
+             X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()))) == 1;
+}
+
 /// Checks key usage as Go does: only extended key usages matter, in every certificate of the chain
 /// that lists any.
 bool allows_use(X509_STORE_CTX* chain) {
-  const auto* session = static_cast<const SSL*>(
-      X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
-  const std::uint32_t wanted = SSL_is_server(session) == 1 ? XKU_SSL_CLIENT : XKU_SSL_SERVER;
+  const std::uint32_t wanted = is_of_client(chain) ? XKU_SSL_CLIENT : XKU_SSL_SERVER;
   const STACK_OF(X509)* certificates = X509_STORE_CTX_get0_chain(chain);
   for (int i = 0; i < sk_X509_num(certificates); ++i) {
     // All bits are set if the certificate lists no extended key usage.
@@ -284,18 +291,37 @@ bool allows_use(X509_STORE_CTX* chain) {
   return true;
 }
 
+/// Has the chain verified at a time within the leaf's dates. Returns zero if that is a reading of
+/// the clock, and otherwise how far the clock is past that time.
+Nanos choose_verification_time(X509_STORE_CTX* chain) {
+  const X509* leaf = X509_STORE_CTX_get0_cert(chain);
+  const Nanos first = unix_time(X509_get0_notBefore(leaf));
+  const Nanos last = unix_time(X509_get0_notAfter(leaf)) - Nanos(1);
+  const std::vector<Nanos> times = clock_memory().read().all();
+  const auto within =
+      std::ranges::find_if(times, [&](Nanos time) { return first <= time && time <= last; });
+  const Nanos nearest = times.front() < first ? first : last;
+  const bool is_valid = within != times.end();
+  X509_STORE_CTX_set_time(chain, 0, (is_valid ? *within : nearest) / std::chrono::seconds(1));
+  return is_valid ? Nanos{} : times.front() - nearest;
+}
+
 /// Runs the standard verification, then checks key usage and the cluster's revocation list.
 int verify_chain(X509_STORE_CTX* chain, void* list) {
+  const auto node = certified_node(X509_STORE_CTX_get0_cert(chain));
+  const Nanos ahead = node ? choose_verification_time(chain) : Nanos{};
   const int good = X509_verify_cert(chain);
   if (good != 1) return good;
   const auto reject = [chain](int error) {
     X509_STORE_CTX_set_error(chain, error);
     return X509_STORE_CTX_get_verify_cb(chain)(0, chain);
   };
+  if (node && !is_of_client(chain) && X509_STORE_CTX_get_error(chain) == X509_V_OK)
+    note_peer_dates(node->name, ahead);
+  if (ahead != Nanos{})
+    return reject(ahead > Nanos{} ? X509_V_ERR_CERT_HAS_EXPIRED : X509_V_ERR_CERT_NOT_YET_VALID);
   if (!allows_use(chain)) return reject(X509_V_ERR_INVALID_PURPOSE);
   const auto& revoked = *static_cast<const std::vector<RevokedCertificates>*>(list);
-  if (revoked.empty()) return 1;
-  const auto node = certified_node(X509_STORE_CTX_get0_cert(chain));
   return node && is_revoked(*node, revoked) ? reject(X509_V_ERR_CERT_REVOKED) : 1;
 }
 

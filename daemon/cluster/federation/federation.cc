@@ -4,6 +4,7 @@
 
 #include "api/http/body_stream.h"
 #include "api/rest/respond.h"
+#include "base/run/clock_readings.h"
 #include "base/run/run_on.h"
 #include "base/run/sleep.h"
 #include "daemon/cluster/federation/directory.h"
@@ -199,7 +200,7 @@ Task<JobResult> Federation::store_news() {
     follow_members(federation);
     follow_news(federation);
     std::erase_if(federation.keys, [&](const api::LinkKey& key) {
-      return key.datacenter.empty() && key.expires_at <= parts_.clock.wall_now();
+      return key.datacenter.empty() && key.expires_at <= readings_of(parts_.clock).earliest();
     });
     return Result<void>();
   });

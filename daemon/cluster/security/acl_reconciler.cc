@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/acl/built_in.h"
+#include "base/run/clock_readings.h"
 #include "base/run/log.h"
 #include "base/run/random.h"
 #include "daemon/cluster/members/seal_exchange.h"
@@ -221,7 +222,7 @@ Task<Result<void>> AclReconciler::write_what_is_missing() {
 
 Task<Result<void>> AclReconciler::remove_expired() {
   for (;;) {
-    const Nanos now = parts_.clock.wall_now();
+    const Nanos now = readings_of(parts_.clock).earliest();
     WriteAcl body;
     visit_acl_token_ends(parts_.reader.open().rows(), [&](Nanos ends, const AclTokenRef& ref) {
       if (ends > now || body.removed.size() == acl_objects_max) return false;

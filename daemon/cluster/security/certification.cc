@@ -13,9 +13,9 @@
 namespace conclave::daemon {
 namespace {
 
-/// The CA is backdated for nodes whose clocks are behind. Node certificates are backdated by half
-/// their TTL for the same reason, but never to before the CA's start.
-constexpr Nanos ca_backdated = std::chrono::hours(24 * 365);
+/// A CA is valid from this Unix time on, so that one from a clock that was years ahead works after
+/// the correction. Some programs take the time zero for none.
+constexpr Nanos ca_valid_from = std::chrono::seconds(1);
 /// Limits of X.509 and DNS.
 constexpr std::size_t common_name_max = 64;
 constexpr std::size_t label_max = 63;
@@ -93,8 +93,8 @@ Result<void> add_ca(api::ClusterSecurity& security, Seal& seal, const std::strin
       make_ca({.common_name = fmt::format("Conclave cluster authority {}", datacenter),
                .uri = {},
                .domains = {},
-               .valid_for = ca_ttl + ca_backdated},
-              unix_now - ca_backdated));
+               .valid_for = unix_now + ca_ttl - ca_valid_from},
+              ca_valid_from));
   CONCLAVE_TRY_ASSIGN(security.sealed_key.data, seal.close(made.key));
   security.ca_bundle = made.certificate + security.ca_bundle;
   return {};
@@ -142,14 +142,16 @@ std::string server_name(const std::string& datacenter, const std::string& domain
 
 Result<std::string> certify(const NodeCertificate& request, const std::string& present,
                             const api::ClusterSecurity& security, const Seal& seal,
-                            Nanos unix_now) {
-  const LeafRequest leaf = leaf_of(request, security);
+                            const ClockReadings& clock) {
+  const Nanos unix_now = clock.latest();
+  LeafRequest leaf = leaf_of(request, security);
+  leaf.backdated += unix_now - clock.earliest();
   const std::string ca = chain_of(request.member, security, unix_now);
   if (const auto facts = read_certificate(present)) {
     // A certificate that is valid for much longer was issued before the TTL was reduced.
     const bool is_too_long = facts->until - unix_now > 2 * security.certificate_ttl;
     // A server whose clock was ahead has issued certificates that peers do not accept yet.
-    const bool has_begun = facts->from <= unix_now;
+    const bool has_begun = facts->from <= clock.earliest();
     const bool will_do = is_of(request.member, *facts, security) && !is_too_long && has_begun &&
                          facts->node->revision >= security.rotated_at &&
                          renewal_due(present, security, unix_now) > Nanos{} &&

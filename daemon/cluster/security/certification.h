@@ -12,6 +12,7 @@
 #include "base/core/duration.h"
 #include "base/core/result.h"
 #include "base/net/tls/certificates.h"
+#include "base/run/clock_readings.h"
 #include "base/run/seal.h"
 #include "daemon/cluster/security/security_records.h"
 
@@ -56,9 +57,11 @@ bool may_ask_for(std::string_view name, std::string_view domain);
 std::string server_name(const std::string& datacenter, const std::string& domain);
 
 /// Issues a certificate and appends the CA certificate. Returns "" if the node's current one
-/// (`present`, PEM) has the same contents and is in the first half of its lifetime.
+/// (`present`, PEM) has the same contents and is in the first half of its lifetime. The certificate
+/// is valid by every reading of the clock.
 Result<std::string> certify(const NodeCertificate& request, const std::string& present,
-                            const api::ClusterSecurity& security, const Seal& seal, Nanos unix_now);
+                            const api::ClusterSecurity& security, const Seal& seal,
+                            const ClockReadings& clock);
 
 /// Time left until the certificate reaches half of its lifetime; zero if it is past that.
 Nanos renewal_due(const std::string& certificate, const api::ClusterSecurity& security,

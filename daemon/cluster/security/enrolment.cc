@@ -210,7 +210,7 @@ Task<Result<std::string>> Enrolment::enrol_as_leader(EnrolCall call) {
                .public_key = call.public_key,
                .revision = stored_revision(snapshot.rows()),
                .more = parts_.options.certifies_agents ? call.more : CertificateNames{}},
-              "", security, *parts_.options.access.seal, now));
+              "", security, *parts_.options.access.seal, readings_of(parts_.clock)));
   std::string reply = api::encode_record(EnrolReply{.certificate = std::move(certificate),
                                                     .number = security.modify_index,
                                                     .step = security.step});

@@ -214,7 +214,7 @@ Task<Result<void>> NodeTokens::end_all(std::vector<api::AclToken> tokens) {
     token.secret_hash = {placeholder_hash(token)};
     token.sealed_secret = {};
     if (all_servers_end_tokens(parts_.reader.open().rows()))
-      token.expires_at = parts_.clock.wall_now() + security.certificate_ttl + return_max;
+      token.expires_at = readings_of(parts_.clock).latest() + security.certificate_ttl + return_max;
     suspended.emplace_back(std::move(token));
   }
   CONCLAVE_CO_TRY_ASSIGN(const bool is_done,

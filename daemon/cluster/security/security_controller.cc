@@ -36,6 +36,9 @@ constexpr Nanos certificate_ttl_min = std::chrono::seconds(5);
 /// Maximum number of tracked nodes, well above the number of agents on one server.
 constexpr std::size_t heard_max = 131'072;
 constexpr std::size_t nodes_named_max = 10;
+/// The newest revocations outlast their time, since a clock may be ahead now, or may have been when
+/// a certificate was issued.
+constexpr std::ptrdiff_t revocations_kept = 256;
 
 bool needs_token(api::SecurityStep step) { return step >= api::SecurityStep::known; }
 
@@ -164,7 +167,8 @@ Result<SecurityReply> SecurityController::answer(const SecurityCall& call) {
                     .token = {}};
   for (api::RevokedNode& one : reply.security.revoked) one.until = Nanos{};
   if (security->ca_bundle.empty()) return reply;
-  const Nanos now = parts_.clock.wall_now();
+  const ClockReadings clock = readings_of(parts_.clock);
+  const Nanos now = clock.latest();
   CONCLAVE_TRY(bridge_expired_ca(*security, now));
   reply.ca_bundle = security->ca_bundle;
   CONCLAVE_TRY_ASSIGN(
@@ -174,7 +178,7 @@ Result<SecurityReply> SecurityController::answer(const SecurityCall& call) {
                .public_key = call.public_key,
                .revision = stored_revision(snapshot.rows()),
                .more = parts_.options.certifies_agents ? call.more : CertificateNames{}},
-              call.certificate, *security, *parts_.options.access.seal, now));
+              call.certificate, *security, *parts_.options.access.seal, clock));
   const Nanos due =
       renewal_due(reply.certificate.empty() ? call.certificate : reply.certificate, *security, now);
   reply.ask_again = std::clamp(due, ask_again_min, ask_again_max);
@@ -331,7 +335,9 @@ api::SecurityReport SecurityController::report_of(
                                   .uses_left = record.uses_left,
                                   .expires = format_utc(record.expires_at)});
   }
-  for (const api::RevokedNode& one : security.revoked) report.revoked.push_back(one.node);
+  for (const api::RevokedNode& one : security.revoked) {
+    if (one.until > parts_.clock.wall_now()) report.revoked.push_back(one.node);
+  }
   return report;
 }
 
@@ -342,8 +348,13 @@ Task<Result<api::SecurityReport>> SecurityController::report_on_main() {
 }
 
 Task<Result<void>> SecurityController::write(api::ClusterSecurity security) {
-  const Nanos now = parts_.clock.wall_now();
-  std::erase_if(security.revoked, [&](const api::RevokedNode& one) { return one.until <= now; });
+  const Nanos now = readings_of(parts_.clock).earliest();
+  auto& revoked = security.revoked;
+  const bool needs_certificates = security.step >= api::SecurityStep::enclosed;
+  const auto kept =
+      revoked.end() - (needs_certificates ? std::min(std::ssize(revoked), revocations_kept) : 0);
+  const auto has_ended = [&](const api::RevokedNode& one) { return one.until <= now; };
+  revoked.erase(std::ranges::remove_if(revoked.begin(), kept, has_ended).begin(), kept);
   std::erase_if(security.join_tokens,
                 [&](const api::JoinTokenRecord& one) { return one.expires_at <= now; });
   CONCLAVE_CO_TRY_ASSIGN(const auto outcome,
@@ -405,7 +416,7 @@ void SecurityController::add_revoked(api::ClusterSecurity& security,
                                      const std::string& node) const {
   std::erase_if(security.revoked,
                 [&](const api::RevokedNode& one) { return equal_ignoring_case(one.node, node); });
-  const Nanos until = parts_.clock.wall_now() + security.certificate_ttl + return_max;
+  const Nanos until = readings_of(parts_.clock).latest() + security.certificate_ttl + return_max;
   security.revoked.push_back({.node = node, .until = until});
 }
 

@@ -6,6 +6,7 @@
 #include "api/model/security_step.h"
 #include "base/core/version.h"
 #include "base/net/tls/certificates.h"
+#include "base/run/clock_readings.h"
 #include "base/run/log.h"
 
 namespace conclave::cli {
@@ -18,6 +19,8 @@ constexpr Nanos report_retry_period = std::chrono::seconds(2);
 constexpr Nanos remind_period = std::chrono::seconds(15);
 constexpr Nanos apply_retry_period = std::chrono::seconds(15);
 constexpr Nanos expired_retry_period = std::chrono::seconds(10);
+constexpr Nanos clock_watch_period = std::chrono::seconds(1);
+constexpr Nanos time_jump_min = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -29,7 +32,20 @@ CertificateRenewer::CertificateRenewer(JobRunner& jobs, TlsPart& tls, const Iden
       id_(identity.node_id),
       name_(std::move(name)),
       send_report_(std::move(send_report)),
-      job_(jobs.add({.name = "certificate_renewal", .run = [this](JobRun) { return run(); }})) {}
+      job_(jobs.add({.name = "certificate_renewal", .run = [this](JobRun) { return run(); }})) {
+  jobs.add({.name = "clock_watch", .period = clock_watch_period, .run = [this] {
+              return watch_clock();
+            }});
+}
+
+JobResult CertificateRenewer::watch_clock() {
+  const Nanos now = readings_of(clock_).own;
+  if (std::chrono::abs(now - std::exchange(watched_at_, now)) < time_jump_min) return {};
+  has_time_jumped_ = true;
+  next_enrolment_ = {};
+  job_.wake();
+  return {};
+}
 
 Result<void> CertificateRenewer::read() {
   CONCLAVE_TRY_ASSIGN(stored_, load_node_security(data_dir_));
@@ -83,40 +99,49 @@ void CertificateRenewer::set_host_problem(const std::string& problem) {
 Nanos CertificateRenewer::time_left() const {
   const bool is_used =
       tls_.nodes()->options().tls.certificate_file == SecurityFiles(data_dir_).certificate;
-  return renew_expired_ && expires_at_ != Nanos{} && is_used ? expires_at_ - clock_.wall_now()
-                                                             : report_period_max;
+  if (!renew_expired_ || expires_at_ == Nanos{} || !is_used) return report_period_max;
+  const Nanos now = clock_.wall_now();
+  return now < valid_from_ ? Nanos{} : expires_at_ - now;
 }
 
 Task<JobResult> CertificateRenewer::run() {
-  if (time_left() <= Nanos{}) co_return co_await renew_expired();
+  const auto until_enrolment = [this] {
+    return std::max(time_left(), next_enrolment_ - clock_.boot_now());
+  };
   const auto until_due = [this] {
     if (!server_) return report_period_max;
     return std::max(needs_sync() ? Nanos{} : next_report_, rest_until_) - clock_.boot_now();
   };
   Result<void> done;
-  if (until_due() <= Nanos{}) done = co_await sync_with_server();
-  co_return JobResult(
-      done, std::clamp(std::min(until_due(), time_left()), report_period_min, report_period_max));
+  if (until_enrolment() <= Nanos{}) done = co_await renew_expired();
+  // The server may accept a certificate that looks invalid by this host's clock.
+  if (until_due() <= Nanos{} && !job_.is_stopped()) done = co_await sync_with_server();
+  co_return JobResult(done, std::clamp(std::min(until_due(), until_enrolment()), report_period_min,
+                                       report_period_max));
 }
 
-Task<JobResult> CertificateRenewer::renew_expired() {
+Task<Result<void>> CertificateRenewer::renew_expired() {
+  next_enrolment_ = clock_.boot_now() + expired_retry_period;
   const auto done = co_await renew_expired_();
-  if (job_.is_stopped()) co_return JobResult();
+  if (job_.is_stopped()) co_return Result<void>();
   if (const auto result = done ? read() : done; !result) {
     if (logged_.is_new(result.error().message, clock_.boot_now())) {
-      log_error("agent", "This node's certificate has expired and could not be renewed yet: {}",
+      log_error("agent", "This node's certificate {} and could not be renewed yet: {}",
+                clock_.wall_now() < valid_from_ ? "begins in the future" : "has expired",
                 result.error().message);
     }
-    co_return JobResult(result, expired_retry_period);
+    co_return result;
   }
   log_info("agent", "Renewed this node's expired certificate");
   tls_.reload_if_changed();
-  co_return Nanos{};
+  if (time_left() > Nanos{}) next_enrolment_ = {};
+  co_return Result<void>();
 }
 
 Task<Result<void>> CertificateRenewer::sync_with_server() {
   const std::string server = *server_;
   const std::string problem = node_problem();
+  has_time_jumped_ = false;
   auto call = make_call();
   auto reply = call ? co_await send_report_(server, std::move(*call))
                     : Result<daemon::SecurityReply>(std::unexpected(call.error()));

@@ -60,16 +60,21 @@ class CertificateRenewer {
   Result<void> take_credentials(daemon::SecurityReply& reply);
   Task<Result<void>> take(daemon::SecurityReply reply);
   Task<void> apply_step();
-  Task<JobResult> renew_expired();
+  Task<Result<void>> renew_expired();
+  /// Timers neither count a suspension nor follow the wall clock, so this looks at it every second.
+  JobResult watch_clock();
   Result<void> read();
   /// Returns the certificate's remaining lifetime, or the maximum poll interval if expiry needs no
-  /// handling.
+  /// handling. A certificate that is not valid yet has no time left.
   Nanos time_left() const;
   const std::string& node_problem() const {
     return sync_problem_.empty() ? host_problem_ : sync_problem_;
   }
-  /// Whether the current server lacks this node's report, or has a newer decision.
-  bool needs_sync() const { return reported_to_ != server_ || number_ > stored_.number; }
+  /// Whether the current server lacks this node's report, has a newer decision, or must check the
+  /// certificate again.
+  bool needs_sync() const {
+    return has_time_jumped_ || reported_to_ != server_ || number_ > stored_.number;
+  }
 
   const Clock& clock_;
   TlsPart& tls_;
@@ -89,11 +94,14 @@ class CertificateRenewer {
   std::optional<std::string> server_;  ///< The server last heard from.
   std::uint64_t number_ = 0;           ///< Decision number reported by server_.
   std::optional<std::string> reported_to_;
-  Nanos next_report_{};  ///< Deadline for the next report.
-  Nanos rest_until_{};   ///< No report is sent before this time.
-  Nanos next_apply_{};   ///< When to retry a step that failed to apply.
-  Nanos valid_from_{};   ///< Start of the certificate's validity, as Unix time.
-  Nanos expires_at_{};   ///< Certificate expiry as Unix time; 0 if there is none.
+  Nanos next_report_{};     ///< Deadline for the next report.
+  Nanos rest_until_{};      ///< No report is sent before this time.
+  Nanos next_apply_{};      ///< When to retry a step that failed to apply.
+  Nanos valid_from_{};      ///< Start of the certificate's validity, as Unix time.
+  Nanos expires_at_{};      ///< Certificate expiry as Unix time; 0 if there is none.
+  Nanos next_enrolment_{};  ///< When to retry the replacement of an invalid certificate.
+  Nanos watched_at_ = clock_.wall_now();
+  bool has_time_jumped_ = false;  ///< Since the last report began.
   Job& job_;
   Repeats logged_;
 };

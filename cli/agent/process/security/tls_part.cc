@@ -24,6 +24,8 @@ constexpr int polls_before_expiry = 10;
 /// Expiry warnings start this long before expiry, or for short-lived certificates when a quarter of
 /// the lifetime is left.
 constexpr Nanos warn_before = std::chrono::hours(24 * 28);
+/// The cluster's own certificates span the steps of a clock, so their lifetime says little.
+constexpr Nanos issued_warn_before = std::chrono::hours(12);
 constexpr Nanos warn_again = std::chrono::hours(24);
 
 std::vector<RevokedCertificates> revoked_by(const NodeSecurity& security) {
@@ -147,7 +149,7 @@ Task<JobResult> TlsPart::poll_files() {
   } else {
     reload_if_changed();
   }
-  for (const Port& port : ports()) check_expiry(port.name, port.tls);
+  for (const Port& port : ports()) check_expiry(port);
   renewals_due_.set(static_cast<double>(std::ranges::count_if(
       certificates(), [](const auto& life) { return !life.is_issued && life.is_due(); })));
   const auto valid = nodes_->listener().validity();
@@ -259,7 +261,8 @@ void TlsPart::reconfigure(const AgentConfig& config) {
   if (!had_https) check_https(has_https_);
 }
 
-void TlsPart::check_expiry(std::string_view what, const ListenerTls& tls) {
+void TlsPart::check_expiry(const Port& port) {
+  const auto& [what, tls, options] = port;
   const auto valid = tls.validity();
   Gauge*& gauge = expiries_[std::string(what)];
   if (!valid && gauge != nullptr) gauge->set(std::numeric_limits<double>::quiet_NaN());
@@ -275,7 +278,10 @@ void TlsPart::check_expiry(std::string_view what, const ListenerTls& tls) {
   }
   const Nanos left = until - clock_.wall_now();
   gauge->set(std::chrono::duration<double>(left).count());
-  if (left > std::min(warn_before, (valid->until - valid->from) / 4)) return;
+  const bool is_issued = life_of(valid->from, until, options.certificate_file).is_issued;
+  if (left >
+      std::min(is_issued ? issued_warn_before : warn_before, (valid->until - valid->from) / 4))
+    return;
   const Nanos now = clock_.boot_now();
   if (warned_at_ != Nanos{} && now - warned_at_ < warn_again) return;
   warned_at_ = now;

@@ -78,7 +78,7 @@ class TlsPart {
   // The configured options, plus the cluster's revocation list.
   TlsOptions with_revoked(TlsOptions options) const;
   NodeTlsOptions nodes_now() const;
-  void check_expiry(std::string_view what, const ListenerTls& tls);
+  void check_expiry(const Port& port);
 
   Loop& loop_;
   const Clock& clock_;
