@@ -6,6 +6,7 @@
 #include "daemon/core/snapshot/access_rows.h"
 #include "daemon/core/state/verification.h"
 #include "daemon/core/tables/meta.h"
+#include "daemon/core/tables/once.h"
 #include "daemon/core/tables/single_rows.h"
 
 namespace conclave::daemon {
@@ -65,6 +66,13 @@ Result<RestoreTarget> read_restore_target(AccessContext& context, const Requeste
   target.rows = access_rows_of(state.rows());
   if (auto security = read_security(state.rows())) target.revoked = std::move(security->revoked);
   return target;
+}
+
+std::uint64_t last_period_ms(AccessContext& context, const Requester& requester,
+                             const std::string& job) {
+  if (!check_permission(context, requester, api::Resource::key, api::Level::read, job)) return 0;
+  const auto row = find_once_job(whole_state(context).rows(), job);
+  return row ? row->runs.back().period_ms : 0;
 }
 
 }  // namespace conclave::daemon

@@ -35,4 +35,9 @@ Result<UsageRead> read_cluster_usage(AccessContext& context, const Requester& re
 /// The parts of the current cluster that a restore preserves. Needs `acl:write`.
 Result<RestoreTarget> read_restore_target(AccessContext& context, const Requester& requester);
 
+/// The Unix time at which the period of the job's last run begins; 0 if there is no such job, or
+/// the requester may not read it.
+std::uint64_t last_period_ms(AccessContext& context, const Requester& requester,
+                             const std::string& job);
+
 }  // namespace conclave::daemon

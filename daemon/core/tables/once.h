@@ -28,16 +28,17 @@ struct RunRow {
   /// Unix times at which a calendar period and the following one end; 0 for other periods.
   std::uint64_t end_ms = 0;
   std::uint64_t next_end_ms = 0;
+  std::uint64_t began_ms = 0;  ///< Cluster time; 0 below feature level 11.
 
   friend bool operator==(const RunRow&, const RunRow&) = default;
   static constexpr auto fields() {
     using api::field;
     return api::FieldTable{
-        field(1, "Fence", &RunRow::fence),        field(2, "Period", &RunRow::period_ms),
-        field(3, "Host", &RunRow::host),          field(4, "Began", &RunRow::began),
-        field(5, "Ended", &RunRow::ended),        field(6, "ExitCode", &RunRow::exit_code),
-        field(7, "Label", &RunRow::label),        field(8, "End", &RunRow::end_ms),
-        field(9, "NextEnd", &RunRow::next_end_ms)};
+        field(1, "Fence", &RunRow::fence),         field(2, "Period", &RunRow::period_ms),
+        field(3, "Host", &RunRow::host),           field(4, "Began", &RunRow::began),
+        field(5, "Ended", &RunRow::ended),         field(6, "ExitCode", &RunRow::exit_code),
+        field(7, "Label", &RunRow::label),         field(8, "End", &RunRow::end_ms),
+        field(9, "NextEnd", &RunRow::next_end_ms), field(10, "BeganAt", &RunRow::began_ms)};
   }
 };
 

@@ -9,9 +9,11 @@
 
 #include "api/codec/writer.h"
 #include "api/locks/connection_locks.h"
+#include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/core/utc.h"
+#include "base/run/clock_readings.h"
 #include "base/run/period.h"
 #include "base/run/sharing/client_account.h"
 #include "daemon/core/request/cluster_state.h"
@@ -27,19 +29,22 @@
 namespace conclave::daemon {
 namespace {
 
-/// Limits clock skew, because a host with a fast clock would use up future periods.
-constexpr Nanos clock_skew_max = std::chrono::minutes(5);
+/// Limits clock skew, because a host with a wrong clock would add runs for other periods.
+constexpr Nanos clock_skew_max = std::chrono::milliseconds(once_skew_ms / 2);
 constexpr std::uint64_t run_ttl_ms_standard = 60'000;
 constexpr std::uint64_t exit_code_max = 255;
 
 /// The caller's clock as Unix time.
-Result<std::uint64_t> callers_time_ms(const api::Request& request, Nanos own) {
+Result<std::uint64_t> callers_time_ms(const api::Request& request, const ClockReadings& clock) {
   const auto text = request.parameter("now");
-  if (!text) return to_unix_ms(own);
+  if (!text) return to_unix_ms(clock.agreed);
   const auto now = parse_utc(*text);
   if (!now) return invalid_value("now", "it must be a time like 2026-03-01T10:00:00Z");
-  if (*now > own + clock_skew_max || *now < own - clock_skew_max) {
-    return invalid_value("now", "it differs from the server's clock, " + format_utc(own) +
+  const auto is_near = [&](Nanos time) {
+    return *now <= time + clock_skew_max && *now >= time - clock_skew_max;
+  };
+  if (!is_near(clock.agreed) && std::ranges::none_of(clock.former, is_near)) {
+    return invalid_value("now", "it differs from the server's clock, " + format_utc(clock.agreed) +
                                     ", by more than " + format_duration(clock_skew_max));
   }
   return to_unix_ms(*now);
@@ -72,7 +77,7 @@ Result<void> set_calendar_period(const api::Request& request, std::uint64_t now_
 }
 
 Result<BeginRun> parse_run(const api::Request& request, const Requester& requester, std::string job,
-                           Nanos now) {
+                           const ClockReadings& clock) {
   if (!request.has_parameter("per")) return refuse("Missing ?per: the length of a period");
   BeginRun run{.job = std::move(job),
                .host = text_of(request, "host"),
@@ -85,7 +90,7 @@ Result<BeginRun> parse_run(const api::Request& request, const Requester& request
   CONCLAVE_TRY_ASSIGN(run.ttl_ms,
                       milliseconds_of(request, "ttl", lock_ttl_ms_min, lock_ttl_ms_max));
   if (run.ttl_ms == 0) run.ttl_ms = run_ttl_ms_standard;
-  CONCLAVE_TRY_ASSIGN(const std::uint64_t now_ms, callers_time_ms(request, now));
+  CONCLAVE_TRY_ASSIGN(const std::uint64_t now_ms, callers_time_ms(request, clock));
   const bool is_calendar = is_calendar_unit(text_of(request, "per"));
   CONCLAVE_TRY((is_calendar ? set_calendar_period : set_equal_period)(request, now_ms, run));
   return run;
@@ -98,6 +103,15 @@ api::Response run_refusal(const std::string& job, const std::string& state) {
   api::Response response = api::text_response(409, "job " + in_quotes(job) + why);
   response.set_header(api::run_state_header, state);
   return response;
+}
+
+/// It has no run state, so `conclave once` fails and does not take it for another host's run.
+api::Response future_run_refusal(const std::string& job, std::uint64_t period_ms) {
+  return api::text_response(
+      409, "job " + in_quotes(job) + " has a run in the future, at " +
+               format_utc(std::chrono::milliseconds(period_ms)) +
+               ". If the clocks are right now, run `conclave once -forget " + shell_operand(job) +
+               "`, or `conclave operator feature-level -raise` for all jobs\n");
 }
 
 api::OnceJob shown_job(const ReadRows& rows, const OnceRow& job, Nanos now, std::size_t runs_max) {
@@ -172,18 +186,23 @@ Task<api::Response> change_job(ServerContext* context, Requester requester, Resu
 
 Task<api::Response> once::begin(ServerContext* context, Requester requester, api::Request request,
                                 std::string name) {
-  auto run = parse_run(request, requester, name, context->clock.wall_now());
+  auto run = parse_run(request, requester, name, readings_of(context->clock));
   if (!run) co_return api::error_response(run.error());
   // `conclave once` always sends a label, which must not end the possibility of a downgrade.
   const std::uint64_t level = current_feature_level(*context);
   if (level < calendar_jobs_level) run->label.clear();
   if (level >= job_owner_level) run->client = requester.flow.account->name;
+  const std::uint64_t future_ms =
+      std::max(run->end_ms, run->period_ms + run->per_ms) + once_skew_ms;
   auto command = make_command(request, std::move(*run));
   if (!command) co_return api::error_response(command.error());
   const auto outcome = co_await commit(context, &requester, std::move(*command));
   if (!outcome) co_return api::error_response(outcome.error());
-  co_return outcome->done ? api::token_response(outcome->fence)
-                          : run_refusal(name, outcome->created);
+  if (outcome->done) co_return api::token_response(outcome->fence);
+  const std::uint64_t last_ms =
+      level < release_0_6_level ? last_period_ms(*context, requester, name) : 0;
+  co_return last_ms > future_ms ? future_run_refusal(name, last_ms)
+                                : run_refusal(name, outcome->created);
 }
 
 Task<api::Response> once::end(ServerContext* context, Requester requester, api::Request request,

@@ -1,4 +1,4 @@
-// Jobs with calendar periods, following the rules in daemon/core/state/locks/once.h.
+// Calendar periods and steps of the clock, by the rules in daemon/core/state/locks/once.h.
 
 #include "daemon/core/tables/once.h"
 
@@ -51,6 +51,69 @@ TEST_F(MonthlyJob, different_time_zone_data_does_not_run_a_month_twice) {
   EXPECT_TRUE(perform(march - hour, april - hour, may - hour, 1));
   EXPECT_FALSE(perform(february, march, april, 0, true)) << "a retry of an earlier month";
   EXPECT_TRUE(perform(march, april, may, 0, true));
+}
+
+constexpr std::uint64_t minute = 60'000;
+
+class SteppedJob : public Machine {
+ protected:
+  SteppedJob() { now_ms = 1; }
+
+  /// A timer fires while all clocks show `wall_ms`. Returns whether the job runs.
+  bool fire(std::uint64_t wall_ms, std::uint64_t per_ms) {
+    const Outcome begun =
+        apply({.body = BeginRun{.job = "job",
+                                .per_ms = per_ms,
+                                .period_ms = wall_ms / per_ms * per_ms,
+                                .host = "h",
+                                .ttl_ms = 1000}},
+              {.cluster_time_ms = now_ms, .wall_time = std::chrono::milliseconds(wall_ms)}, rows,
+              changes);
+    return begun.done && run(EndRun{"job", begun.fence, 0}).done;
+  }
+};
+
+TEST_F(SteppedJob, runs_once_in_each_period_after_a_step_and_its_correction) {
+  run(SetFeatureLevel{release_0_6_level});
+  for (const std::uint64_t per : {minute, hour, day}) {
+    for (const std::uint64_t wrong : {march + 15 * per, march - 15 * per, may, february}) {
+      SCOPED_TRACE(testing::Message() << per << " " << wrong);
+      run(ForgetRuns{"job"});
+      ASSERT_TRUE(fire(march, per));
+      EXPECT_TRUE(fire(wrong, per));
+      EXPECT_FALSE(fire(march, per));
+      for (std::uint64_t n = 1; n < (per == minute ? 4u : 30u); ++n) {
+        now_ms += per;
+        EXPECT_TRUE(fire(march + n * per, per)) << n;
+        EXPECT_FALSE(fire(march + n * per, per)) << n;
+        EXPECT_EQ(find_once_job(rows, "job")->missed(march + (n + 2) * per), 1u);
+      }
+    }
+  }
+}
+
+TEST_F(SteppedJob, a_small_step_back_repeats_no_period_even_beyond_the_recorded_runs) {
+  run(SetFeatureLevel{release_0_6_level});
+  for (const bool is_new : {true, false}) {
+    for (std::uint64_t at = march; at < march + 9 * minute; at += 10'000, now_ms += 10'000)
+      ASSERT_EQ(fire(at, 10'000), is_new);
+  }
+  EXPECT_TRUE(fire(march + 9 * minute, 10'000));
+}
+
+TEST_F(SteppedJob, a_late_host_does_not_run_yesterday_after_today) {
+  run(SetFeatureLevel{release_0_6_level});
+  ASSERT_TRUE(fire(march, day));
+  EXPECT_FALSE(fire(march - minute, day));
+}
+
+TEST_F(SteppedJob, a_log_from_before_level_11_replays_unchanged) {
+  run(SetFeatureLevel{job_owner_level});
+  ASSERT_TRUE(fire(may, day));
+  EXPECT_FALSE(fire(march, day));
+  EXPECT_EQ(find_once_job(rows, "job")->runs.back().began_ms, 0u);
+  run(SetFeatureLevel{release_0_6_level});
+  EXPECT_TRUE(fire(march, day));
 }
 
 using JobNames = Machine;

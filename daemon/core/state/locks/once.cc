@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <compare>
+#include <ranges>
 #include <string>
 #include <utility>
 
@@ -30,35 +31,57 @@ bool has_room_for_job(const ReadRows& rows, const std::string& client) {
   return !client.empty() && owners.share.has_room_for(owners.jobs[client]);
 }
 
-/// Compares the period of the job's last run with the command's. Bounds of one calendar period can
-/// differ between servers with different time zone data, so they count as equal within half a
+std::uint64_t period_end_ms(const BeginRun& command) {
+  return command.unit.empty() ? command.period_ms + command.per_ms : command.end_ms;
+}
+
+bool survives_clock_steps(Step& step) { return step.meta().feature_level >= release_0_6_level; }
+
+/// Compares the period of one of the job's runs with the command's. Bounds of one calendar period
+/// can differ between servers with different time zone data, so they count as equal within half a
 /// period.
-std::strong_ordering compare_periods(const OnceRow& job, const BeginRun& command) {
-  const std::uint64_t last_ms = job.runs.back().period_ms;
+std::strong_ordering compare_periods(const OnceRow& job, const RunRow& run,
+                                     const BeginRun& command) {
   const bool is_same_calendar =
       !command.unit.empty() && command.unit == job.unit && command.zone == job.zone;
   const std::uint64_t tolerance_ms = is_same_calendar ? command.per_ms / 2 : 0;
-  const std::uint64_t end_ms =
-      command.unit.empty() ? command.period_ms + command.per_ms : command.end_ms;
-  if (last_ms + tolerance_ms < command.period_ms) return std::strong_ordering::less;
-  return last_ms + tolerance_ms < end_ms ? std::strong_ordering::equal
-                                         : std::strong_ordering::greater;
+  if (run.period_ms + tolerance_ms < command.period_ms) return std::strong_ordering::less;
+  return run.period_ms + tolerance_ms < period_end_ms(command) ? std::strong_ordering::equal
+                                                               : std::strong_ordering::greater;
+}
+
+bool can_block(Step& step, const OnceRow& job, const RunRow& run, const BeginRun& command) {
+  const std::strong_ordering order = compare_periods(job, run, command);
+  const bool is_last = &run == &job.runs.back();
+  if (std::is_lt(order)) return false;
+  if (!survives_clock_steps(step) || (is_last && std::is_eq(order))) return is_last;
+  const std::uint64_t end_ms = period_end_ms(command);
+  const std::uint64_t over_ms = run.began_ms + (end_ms - command.period_ms) + once_skew_ms;
+  if (run.began_ms != 0 && step.now_ms() >= over_ms) return false;
+  // The leader's clock tells the caller's time more exactly, unless it is in another period.
+  const std::uint64_t wall_ms = to_unix_ms(step.wall_time());
+  const bool is_near = wall_ms >= command.period_ms && wall_ms < end_ms + once_skew_ms;
+  return std::is_eq(order) ||
+         run.period_ms <= (is_near ? std::min(wall_ms, end_ms) : command.period_ms) + once_skew_ms;
 }
 
 /// The state of the run that blocks this one; "" if none does.
-std::string_view run_in_the_way(const ReadRows& rows, const OnceRow& job, const BeginRun& command) {
-  const std::strong_ordering order = compare_periods(job, command);
-  if (std::is_lt(order)) return {};
-  const std::string_view state = state_of(rows, job, job.runs.back());
-  const bool has_failed = state == api::run_states::failed || state == api::run_states::lost;
-  return command.retries && has_failed && std::is_eq(order) ? "" : state;
+std::string_view run_in_the_way(Step& step, const OnceRow& job, const BeginRun& command) {
+  for (const RunRow& run : job.runs | std::views::reverse) {
+    if (!can_block(step, job, run, command)) continue;
+    const std::string_view state = state_of(step.rows(), job, run);
+    const bool has_failed = state == api::run_states::failed || state == api::run_states::lost;
+    const bool is_retry = command.retries && std::is_eq(compare_periods(job, run, command));
+    return is_retry && has_failed ? "" : state;
+  }
+  return {};
 }
 
 Outcome begin_run(Step& step, const BeginRun& command) {
   if (command.per_ms < once_per_ms_min) return {.error = "A period must be at least 1 second"};
   auto job = find_once_job(step.rows(), command.job);
   if (job) {
-    const std::string_view state = run_in_the_way(step.rows(), *job, command);
+    const std::string_view state = run_in_the_way(step, *job, command);
     if (!state.empty()) return {.created = std::string(state)};
   } else if (has_room_for_job(step.rows(), command.client)) {
     job = OnceRow{.name = command.job,
@@ -79,6 +102,11 @@ Outcome begin_run(Step& step, const BeginRun& command) {
   }
   // A job that changes its unit must not count missed periods from a bound of the former one.
   if (!job->runs.empty() && job->unit != command.unit) job->due_end_ms = 0;
+  // A success in the future must not hide the periods that are missed until then.
+  if (survives_clock_steps(step) && job->due_ms > period_end_ms(command)) {
+    job->due_ms = command.period_ms;
+    job->due_end_ms = command.end_ms;
+  }
   job->per_ms = command.per_ms;
   job->unit = command.unit;
   job->zone = command.zone;
@@ -89,7 +117,8 @@ Outcome begin_run(Step& step, const BeginRun& command) {
                        .began = step.wall_time(),
                        .label = command.label,
                        .end_ms = command.end_ms,
-                       .next_end_ms = command.next_end_ms});
+                       .next_end_ms = command.next_end_ms,
+                       .began_ms = survives_clock_steps(step) ? step.now_ms() : 0});
   step.put_record(once_key(job->name), *job);
   return taken;
 }
