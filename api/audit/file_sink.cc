@@ -55,7 +55,7 @@ class FileSink final : public AuditSink {
   bool is_over(std::size_t more) const {
     if (!file_) return true;
     if (size_ == 0) return false;
-    const Nanos age = system_clock().wall_now() - begun_;
+    const Nanos age = std::chrono::abs(system_clock().wall_now() - begun_);
     return (options_.rotate_bytes != 0 && size_ + more > options_.rotate_bytes) ||
            (options_.rotate_duration > Nanos{} && age >= options_.rotate_duration);
   }

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/run/clock_readings.h"
 #include "daemon/core/expiry/tombstone_schedule.h"
 #include "daemon/core/replica/call_leader.h"
 #include "daemon/core/state/state_machine.h"
@@ -68,8 +69,10 @@ struct TombstoneReaper {
 Task<JobResult> propose_trimming(ReplicaJobParts parts, const Store* store,
                                  std::uint64_t quota_bytes) {
   const std::uint64_t state_bytes = quota_bytes == 0 ? 0 : store->usage().data_bytes;
-  const auto due = trimming_due(parts.reader.open().rows(), parts.jobs.clock().wall_now(),
-                                state_bytes, quota_bytes);
+  const ClockReadings clock = readings_of(parts.jobs.clock());
+  const auto due =
+      trimming_due(parts.reader.open().rows(), clock.earliest() < clock.own ? Nanos{} : clock.own,
+                   state_bytes, quota_bytes);
   if (!due) co_return JobResult();
   co_return co_await propose_slice(&parts.replica, *due);
 }

@@ -60,8 +60,9 @@ class Trimming {
     const bool checks_ages = is_configured && (is_demanded || occasion_.revision % trim_slack == 0);
     if (!is_full && !checks_ages && !is_demanded) return 0;
     if (is_configured) open_retained_prefixes();
-    const bool has_old = checks_ages && has_older(rows_, table_key(Table::changes), config_.age,
-                                                  occasion_.wall_time);
+    const bool has_old =
+        checks_ages && trusts_time() &&
+        has_older(rows_, table_key(Table::changes), config_.age, occasion_.wall_time);
     if (is_full || has_old || is_demanded) trim_table(has_old);
     for (RetainedPrefix& retained : retained_prefixes_) trim_retained(retained);
     sweep_versions();
@@ -71,6 +72,11 @@ class Trimming {
 
  private:
   bool keeps_history() const { return meta_.feature_level >= history_level; }
+  /// Any entry may come from a leader whose clock is ahead, except one that trimming_due() asked
+  /// for.
+  bool trusts_time() const {
+    return meta_.feature_level < release_0_6_level || occasion_.demanded_bytes == 0u;
+  }
   std::uint64_t bytes_max() const { return keeps_history() ? config_.bytes : changes_bytes_max; }
   bool is_over(std::uint64_t slack_count, std::uint64_t slack_bytes) const {
     return (!keeps_history() && meta_.changes_count > changes_count_max + slack_count) ||
@@ -157,7 +163,7 @@ class Trimming {
       const std::uint64_t revision = change_revision(key);
       const auto change = decode_row<ChangeRow>(row);
       if (limits != nullptr && revision > retained.floor) {
-        const bool is_old = is_older(change, limits->age, occasion_.wall_time);
+        const bool is_old = trusts_time() && is_older(change, limits->age, occasion_.wall_time);
         if (retained.bytes <= limits->bytes && !is_old && !gives_way(retained.bytes)) return false;
         retained.floor = revision;
         retained.floor_ms = change.time_ms;

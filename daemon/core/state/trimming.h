@@ -23,7 +23,8 @@ struct TrimOccasion {
   /// Changes that the command added; up to a few hundred more are trimmed.
   std::uint64_t added = 0;
   Nanos wall_time{};
-  /// Set by TrimHistory: check the age limits now, and free this many bytes in addition.
+  /// Set by TrimHistory: free this many bytes. From feature level 11 on, the age limits apply only
+  /// if it is zero.
   std::optional<std::uint64_t> demanded_bytes = std::nullopt;
 };
 
@@ -33,6 +34,7 @@ std::uint64_t trim_changes(Rows& rows, Meta& meta, const api::HistoryConfig& con
 
 /// Returns the TrimHistory that the leader should propose now, if changes exceed their age limit,
 /// or if the state uses over three quarters of its quota (0 = none) and the history can shrink.
+/// A leader whose clock may be ahead passes zero as `wall_time`, at which nothing is old.
 std::optional<TrimHistory> trimming_due(const ReadRows& rows, Nanos wall_time,
                                         std::uint64_t state_bytes, std::uint64_t quota_bytes);
 

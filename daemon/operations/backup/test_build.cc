@@ -48,7 +48,8 @@ bool BackupRunner::is_test_due(const Assignment& assignment) const {
   const api::BackupState& state = assignment.state;
   if (!state.last || (state.test && state.test->snapshot == state.last->name)) return false;
   const auto age_of = [&](const std::string& time) {
-    return clock_.wall_now() - parse_utc(time).value_or(state.since);
+    // A time in the future comes from a clock that has since been corrected.
+    return std::chrono::abs(clock_.wall_now() - parse_utc(time).value_or(state.since));
   };
   const Nanos interval = assignment.timing.interval;
   const bool is_due = (state.test && !state.test->error.empty()) ||

@@ -92,6 +92,8 @@ TEST_F(PrefixRetentionTest, each_prefix_has_its_own_size_and_age_limit) {
   EXPECT_EQ(value_at("small/a", rounds[17]), "17");
   EXPECT_EQ(value_at("young/a", rounds[0]), "0");
   chatter(300);
+  EXPECT_EQ(value_at("young/a", rounds[0]), "0") << "the time of a write may be wrong";
+  tick(TrimHistory{});
   EXPECT_EQ(value_at("young/a", rounds[18]), "not kept");
   EXPECT_EQ(value_at("young/a", rounds[19]), "19");
   EXPECT_EQ(value_at("z/a", rounds[0]), "0");
@@ -124,6 +126,7 @@ TEST_F(PrefixRetentionTest, reported_history_is_correct_under_random_key_and_set
   int from_shelves = 0;
   for (int i = 0; i < 1500; ++i) {
     if (rng.chance(1, 60)) keep(settings[rng.below(settings.size())]);
+    if (i % 64 == 0) tick(TrimHistory{});
     Txn txn;
     for (std::uint64_t left = rng.between(1, 4); left > 0; --left) {
       txn.ops.push_back({.verb = rng.chance(1, 4) ? KvVerb::remove : KvVerb::set,
