@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "base/net/last_refusals.h"
+#include "base/net/tls/misdated_peers.h"
+#include "base/run/clock_readings.h"
 #include "cli/agent/process/host_interfaces.h"
 #include "cli/agent/process/setup_guard.h"
 
@@ -26,6 +28,9 @@ ProcessFacts::ProcessFacts(const AgentConfig& config, const TlsPart& tls) : tls_
 
 void ProcessFacts::operator()(daemon::problems::NodeFacts& facts) const {
   facts.certificates = tls_.certificates();
+  facts.misdated_peers = misdated_peers();
+  if (const ClockReadings clock = clock_memory().read(); !clock.former.empty())
+    facts.clock_step_s = std::chrono::duration<double>(clock.own - clock.former.back()).count();
   facts.authorities = tls_.authorities();
   facts.own_config_dir = own_config_dir_;
   if (!pinned_address_.empty())

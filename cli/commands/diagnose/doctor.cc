@@ -24,6 +24,7 @@
 #include "base/core/result.h"
 #include "base/core/text.h"
 #include "base/core/utc.h"
+#include "base/net/tls/misdated_peers.h"
 #include "base/run/clock.h"
 #include "base/run/file.h"
 #include "cli/commands/cluster/datacenters.h"
@@ -209,6 +210,16 @@ api::ProblemReport read_report(const AgentClient& client) {
   const Nanos before = system_clock().wall_now();
   auto report = client.get<api::ProblemReport>("/v1/operator/problems");
   const Nanos after = system_clock().wall_now();
+  if (const auto peers = misdated_peers(); !report && !peers.empty()) {
+    return {
+        .problems = {doctors_own(
+            "host_clock_skew", api::severity::critical,
+            fmt::format(
+                "This host's clock shows {}, when the certificate of {} is not valid. Set the "
+                "clock. If it is right, check the clock and the log of that node.",
+                format_utc(std::chrono::floor<std::chrono::seconds>(after)), peers.begin()->first),
+            "timedatectl status")}};
+  }
   if (!report && report.error().code == ErrorCode::io) {
     return {.problems = {doctors_own("agent_not_responding", api::severity::critical,
                                      fmt::format("The agent at {} is not responding: {}.",

@@ -11,6 +11,7 @@
 #include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "base/core/utc.h"
+#include "daemon/operations/problems/rules/clocks.h"
 
 namespace conclave::daemon::problems {
 namespace {
@@ -164,9 +165,9 @@ bool may_see(const api::Grant* grant, const api::Problem& problem) {
 const std::vector<Rule>& all_rules() {
   static const std::vector<Rule> rules = [] {
     std::vector<Rule> all;
-    for (const auto table :
-         {outage_rules(), quorum_rules(), node_rules(), client_rules(), security_rules(),
-          workload_rules(), datacenter_rules(), protocol_rules(), backup_rules()}) {
+    for (const auto table : {clock_rules(), outage_rules(), quorum_rules(), node_rules(),
+                             client_rules(), security_rules(), workload_rules(), datacenter_rules(),
+                             protocol_rules(), backup_rules()}) {
       all.insert(all.end(), table.begin(), table.end());
     }
     return all;
@@ -185,6 +186,7 @@ api::ProblemReport evaluate(const Facts& facts) {
   put_causes_first(facts, report.problems);
   for (std::string& note : peer_notes(facts)) report.notes.push_back(std::move(note));
   for (std::string& note : replica_id_notes(facts)) report.notes.push_back(std::move(note));
+  for (std::string& note : clock_notes(facts)) report.notes.push_back(std::move(note));
   if (facts.accepts_any_node && facts.security && facts.security->step == "open") {
     report.notes.emplace_back(
         "Security: any host that reaches the servers' ports can join, read and write. "

@@ -8,6 +8,8 @@
 #include "base/core/clock_offset.h"
 #include "base/core/host_port.h"
 #include "base/core/text.h"
+#include "base/core/utc.h"
+#include "base/run/clock_readings.h"
 #include "base/run/run_together.h"
 #include "daemon/core/store/damage.h"
 
@@ -83,7 +85,10 @@ Task<api::ProblemReport> Examiner::examine() {
   std::optional<Error> leader_error;
   if (!leader.is_leader && !leader.leader_address.empty()) {
     auto report = co_await api::ask(core_.rpc, leader.leader_address, problems_rpc, {});
-    if (report) co_return std::move(*report);
+    if (report) {
+      co_await compare_clocks(parse_utc(report->checked_at).value_or(Nanos{}));
+      co_return std::move(*report);
+    }
     leader_error = report.error();
   }
   co_return evaluate(co_await collect(live_leader(), std::move(leader_error)));
@@ -167,10 +172,25 @@ Task<Examiner::Answer> Examiner::ask_server(RaftServerView server, Nanos timeout
   co_return answer;
 }
 
+Task<void> Examiner::compare_clocks(Nanos leader_now) {
+  if (std::chrono::abs(leader_now - core_.clock.wall_now()) < clock_step_min) {
+    clock_memory().compare({}, 0);
+    co_return;
+  }
+  RaftConfigurationView view = co_await core_.cluster.raft_configuration();
+  Answers answers;
+  co_await ask_servers(std::move(view), &answers);
+}
+
 Task<bool> Examiner::ask_servers(RaftConfigurationView view, Answers* answers) {
   *answers = co_await api::ask_all(
       core_.main, "problems", view.servers,
       [this](const auto& server) { return ask_server(server, node_facts_rpc.timeout); });
+  std::vector<Nanos> ahead;
+  for (const Answer& answer : *answers) {
+    if (answer.facts) ahead.push_back(answer.clock_ahead);
+  }
+  clock_memory().compare(ahead, view.servers.size());
   co_return true;
 }
 

@@ -62,6 +62,8 @@ struct FailingJob {
 struct NodeFacts {
   std::string name = {};
   std::int64_t time_ms = 0;  ///< Unix time.
+  double clock_step_s = 0;   ///< The last step of its clock, while it is remembered.
+  std::map<std::string, double> misdated_peers = {};  ///< See base/net/tls/misdated_peers.h.
   std::optional<double> free_bytes = {};
   double reserved_bytes = 0;
   double state_bytes = 0;
@@ -125,6 +127,8 @@ struct NodeFacts {
     using N = NodeFacts;
     return api::FieldTable{field(0, "Name", &N::name),
                            field(0, "Time", &N::time_ms),
+                           field(0, "ClockStep", &N::clock_step_s),
+                           field(0, "MisdatedPeers", &N::misdated_peers),
                            field(0, "FreeBytes", &N::free_bytes),
                            field(0, "ReservedBytes", &N::reserved_bytes),
                            field(0, "StateBytes", &N::state_bytes),

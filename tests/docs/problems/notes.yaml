@@ -88,6 +88,10 @@ problems:
       more: >-
         The followers do not receive heartbeats in time. A higher `performance.raft_multiplier`
         lengthens their timeouts.
+    clock_wrong:
+      when: >-
+        A node has refused a server's certificate only for its dates. See
+        [Clocks](../operate/clocks.md).
     clock_skew:
       when: A server's clock is 2 s from the median.
     versions_differ:
@@ -410,5 +414,5 @@ problems:
         `doctor` prints the `chown` command that repairs it.
     host_clock_skew:
       severity: warning
-      when: This host's clock is 2 s from the server's.
+      when: This host's clock is 2 s from the server's, or outside the dates of its certificate.
       more: Check NTP with `timedatectl status`.

@@ -144,6 +144,18 @@ class Security(AdviceCase):
             self.shell(f"{install} && conclave reload")
             self.ends(rule)
 
+    @follows("clock_wrong")
+    def test_a_server_starts_years_behind(self) -> None:
+        self.start(3, is_faulty=True)
+        self.site.secure()
+        late = next(one for one in self.site.members if one is not self.node)
+        late.kill()
+        set_clock(late, -24 * 2500)
+        late.start(wait=False)
+        self.follow("clock_wrong", shows=late.node)
+        set_clock(late, 0)
+        self.ends("clock_wrong")
+
     @follows("ca_copies_expiring")
     def test_the_cluster_renews_its_ca(self) -> None:
         server = self.start(is_faulty=True)

@@ -88,6 +88,8 @@ const Cause causes[] = {
     {"read_replica_votes", "s3", [](Facts& f) { f.servers[2].health->is_read_replica = true; },
      "keeps its vote"},
     {"leader_unstable", "", [](Facts& f) { f.nodes[0].elections_won = 2; }, "elected 4 leaders"},
+    {"clock_wrong", "s4", [](Facts& f) { f.nodes[0].misdated_peers = {{"s2", 60}, {"s4", 7200}}; },
+     "behind that on s1"},
     {"clock_skew", "s2", [](Facts& f) { f.servers[1].clock_ahead = -hours(2); },
      "s2 is 2 hours behind"},
     {"clock_skew", "s1",

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <ranges>
 
 #include "base/core/humanize.h"
 #include "base/core/utc.h"
@@ -40,6 +41,11 @@ std::map<std::string, std::vector<CertificateLife>> certificates_by_node(const F
   if (!facts.security || facts.security->step == "open") return all;
   const Nanos lifetime = parse_duration(facts.security->certificate_ttl).value_or(Nanos{});
   constexpr Nanos second = std::chrono::seconds(1);
+  // A certificate that spans a step of the clock is longer, but is renewed no earlier.
+  for (CertificateLife& life : all | std::views::values | std::views::join) {
+    if (life.is_issued && lifetime > Nanos{})
+      life.lifetime_s = std::min(life.lifetime_s, lifetime / second * 3 / 2);
+  }
   for (const api::NodeSecurityReport& node : facts.security->nodes) {
     const auto end = parse_utc(node.certificate_ends);
     if (!end || node.status != "alive") continue;
@@ -145,8 +151,8 @@ Cases key_rotation_unfinished(const Facts& facts) {
 constexpr Rule security_table[] = {
     {"certificate_expired", Severity::critical, Kind::node, certificates<Expiry::expired>,
      "The certificate{2} of {0} has expired, so connections that use it fail.",
-     "Replace its files. If the cluster issued it, give `conclave cluster join` a new join token "
-     "on that host.",
+     "If the clocks are right, replace its files. If the cluster issued it, give `conclave cluster "
+     "join` a new join token on that host.",
      "conclave cluster status"},
     {"ca_expired", Severity::critical, Kind::node, authorities<CaExpiry::expired>,
      "The CA \"{1}\" behind the certificate of {0} has expired, so new connections fail.",
