@@ -25,6 +25,7 @@ namespace {
 struct Faults {
   std::int64_t clock_offset_s = 0;
   std::int64_t sync_delay_ms = 0;
+  std::int64_t suspended_s = 0;  ///< Counts for the wall clock and boot time, but not for timers.
 };
 
 template <auto& function>
@@ -46,7 +47,7 @@ const volatile Faults* mapped_faults = nullptr;
 }
 
 std::int64_t clock_offset_s() {
-  return mapped_faults == nullptr ? 0 : mapped_faults->clock_offset_s;
+  return mapped_faults == nullptr ? 0 : mapped_faults->clock_offset_s + mapped_faults->suspended_s;
 }
 
 std::int64_t sync_delay_ms() { return mapped_faults == nullptr ? 0 : mapped_faults->sync_delay_ms; }
@@ -101,6 +102,7 @@ int clock_gettime(clockid_t clock, timespec* now) noexcept {
   }
   if (real<clock_gettime>("clock_gettime")(clock, now) != 0) return -1;
   if (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE) now->tv_sec += clock_offset_s();
+  if (clock == CLOCK_BOOTTIME) now->tv_sec += mapped_faults->suspended_s;
   return 0;
 }
 
