@@ -123,7 +123,8 @@ Result<void> check_member(const Host& host) {
     if (!is_unreached) return fail("the node is not ready", ready.error());
     return refuse(
         fmt::format("the leader cannot reach {}: open that port, or choose another "
-                    "address with -advertise. Then run this command again",
+                    "address with -advertise. If it is open, run `conclave doctor` on a server. "
+                    "Then run this command again",
                     join_host_port(host.config().advertise_addr, host.config().ports.server)));
   }
   // The leader issues a node's token once the node is a live member.

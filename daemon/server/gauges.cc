@@ -9,6 +9,7 @@
 
 #include "base/core/printable.h"
 #include "daemon/core/store/damage.h"
+#include "daemon/core/store/disk_budget.h"
 #include "daemon/core/tables/changes.h"
 #include "daemon/core/tables/meta.h"
 
@@ -48,14 +49,14 @@ ServerGauges::ServerGauges(const ServerCore& core, std::uint64_t quota_bytes)
           core_.metrics.histogram("consul.raft.leader.lastContact",
                                   "Time since the last contact between the leader and a follower")),
       state_bytes_(core_.metrics.gauge("conclave.state.bytes", "Size of the replicated state")),
+      reserved_bytes_(
+          core_.metrics.gauge("conclave.disk.reserved_bytes",
+                              "Free disk space below which writes that add data are refused")),
       feature_level_(
           core_.metrics.gauge("conclave.feature_level", "Feature level of the cluster's data")) {
   core_.metrics.gauge("conclave.state.quota_bytes", "Maximum size of the state; 0: unlimited")
       .set(static_cast<double>(quota_bytes));
-  core_.metrics
-      .gauge("conclave.disk.reserved_bytes",
-             "Free disk space below which writes that add data are refused")
-      .set(static_cast<double>(core.free_space_min_bytes));
+  reserved_bytes_.set(static_cast<double>(core.free_space_min_bytes));
   healthy_.set(unknown);
   failure_tolerance_.set(unknown);
   // Register these up front: dashboards have panels for them even when ACLs are disabled.
@@ -85,7 +86,10 @@ ServerGauges::ServerGauges(const ServerCore& core, std::uint64_t quota_bytes)
 Task<JobResult> ServerGauges::update(JobRun run) {
   co_await update_cluster();
   update_last_contact();
-  state_bytes_.set(static_cast<double>(core_.store.usage().data_bytes));
+  const Store::Usage usage = core_.store.usage();
+  state_bytes_.set(static_cast<double>(usage.data_bytes));
+  reserved_bytes_.set(
+      static_cast<double>(DiskBudget(usage, core_.free_space_min_bytes).reserved_bytes()));
   const std::uint64_t level = read_meta(reader_->open().rows()).feature_level;
   feature_level_.set(static_cast<double>(level));
   if (!run.is_cancelled()) {

@@ -69,6 +69,7 @@ class ServerGauges {
   Gauge& peers_;
   Histogram& last_contact_;
   Gauge& state_bytes_;
+  Gauge& reserved_bytes_;
   Gauge& feature_level_;
   const std::unique_ptr<Reader> reader_ = core_.store.make_reader();
   std::map<std::string, Gauge*, std::less<>> counts_;    ///< By the last part of the metric name.

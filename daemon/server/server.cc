@@ -16,8 +16,10 @@
 #include "base/run/sleep.h"
 #include "base/run/stall_meter.h"
 #include "daemon/core/expiry/clock_job.h"
+#include "daemon/core/expiry/reclaiming_job.h"
 #include "daemon/core/replica/replica.h"
 #include "daemon/core/state/state_machine.h"
+#include "daemon/core/store/disk_budget.h"
 #include "daemon/core/tables/row.h"
 #include "daemon/core/tables/single_rows.h"
 #include "daemon/core/tables/zookeeper/clients.h"
@@ -44,6 +46,7 @@ raft::WalOptions wal_options(const ServerOptions& options) {
   raft::WalOptions wal;
   wal.directory = options.data_dir + "/raft/wal";
   wal.segment_bytes = options.log_segment_bytes;
+  wal.low_space_bytes = options.replica.free_space_min_bytes + nearly_full_margin_bytes;
   return wal;
 }
 
@@ -250,6 +253,7 @@ Server::Server(ServerOptions options, JobRunner& jobs, Files files)
   add_deadline_job(job_parts_);
   add_reaping_jobs(job_parts_);
   add_history_job(job_parts_, *store_, options_.replica.quota_bytes);
+  add_reclaiming_job(job_parts_, *store_, options_.replica.free_space_min_bytes);
   add_advertising_job(job_parts_, zookeeper_advertisement(options_.zookeeper));
   jobs.add({.name = "first_feature_level", .scope = JobScope::term, .run = [this] {
               return choose_first_feature_level();
@@ -431,9 +435,10 @@ Result<Server::Files> Server::open_files(const ServerOptions& options, Loop& mai
   Files files;
   CONCLAVE_TRY_ASSIGN(files.store, Store::open(options.store, main, metrics));
   CONCLAVE_TRY(check_feature_level(options, *files.store));
-  CONCLAVE_TRY_ASSIGN(
-      files.snapshots,
-      Snapshots::open({.directory = options.data_dir + "/snapshots"}, main, metrics, *files.store));
+  CONCLAVE_TRY_ASSIGN(files.snapshots,
+                      Snapshots::open({.directory = options.data_dir + "/snapshots",
+                                       .disk_reserve_bytes = options.replica.free_space_min_bytes},
+                                      main, metrics, *files.store));
   CONCLAVE_TRY_ASSIGN(files.log, open_log(options, *files.store, main, metrics));
   return files;
 }

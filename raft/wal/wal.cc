@@ -24,6 +24,7 @@ WriterOptions writer_options(const WalOptions& options) {
   result.directory = options.directory;
   result.segment_bytes = options.segment_bytes;
   result.fill_bytes = options.fill_bytes;
+  result.low_space_bytes = options.low_space_bytes;
   return result;
 }
 

@@ -38,6 +38,7 @@ struct WalOptions {
   /// How far zeros are written ahead of the end, so that batches go onto blocks that were written
   /// before.
   std::uint64_t fill_bytes = 256 << 10;
+  std::uint64_t low_space_bytes = 0;  ///< See WriterOptions.
   /// Runs all writes and reads instead of the threads above, in order, and none after the log is
   /// destroyed. The crash explorer uses it to go step by step. Empty in production.
   std::function<void(std::function<void()>)> worker;

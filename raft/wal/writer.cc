@@ -16,6 +16,8 @@ namespace {
 /// The limit for asynchronous writes: handing this much to the disk takes well under a millisecond,
 /// so the caller is not held up.
 constexpr std::size_t begun_bytes_max = 256 << 10;
+/// The size at which a segment stops growing when the disk is low on space.
+constexpr std::uint64_t small_segment_bytes = 2 << 20;
 
 std::uint64_t round_up(std::uint64_t value, std::uint64_t step) {
   return (value + step - 1) / step * step;
@@ -174,9 +176,20 @@ Result<void> LogWriter::write_batch(std::string& records) {
   const std::uint64_t end = file_.end() + records.size();
   CONCLAVE_ASSERT(end <= capacity_);
   seal(records);
-  if (end > file_.filled()) CONCLAVE_TRY(file_.fill_to(fill_target(end)));
+  if (end > file_.filled()) CONCLAVE_TRY(grow_to(end));
   lay_out(records);
   return finish_append(records.size());
+}
+
+bool LogWriter::is_low_on_space() const {
+  return options_.low_space_bytes != 0 &&
+         free_disk_bytes(options_.directory).value_or(UINT64_MAX) < options_.low_space_bytes;
+}
+
+Result<void> LogWriter::grow_to(std::uint64_t end) {
+  const std::uint64_t target = fill_target(end);
+  if (target >= small_segment_bytes && is_low_on_space()) capacity_ = target;
+  return file_.fill_to(target);
 }
 
 /// How far to write zeros so that a batch ending at `end` overwrites only zeros.
@@ -260,6 +273,8 @@ Result<void> LogWriter::release(Index through) {
     segments_.erase(segments_.begin());
   }
   summary_.forget_below(through);
+  for (; !spares_.empty() && is_low_on_space(); spares_.pop_back())
+    CONCLAVE_TRY(remove_file(spares_.back()));
   return {};
 }
 
@@ -280,7 +295,7 @@ bool LogWriter::wants_filling() const {
 
 Result<void> LogWriter::fill_ahead() {
   if (!wants_filling()) return {};
-  return file_.fill_to(fill_target(std::min(capacity_, file_.end() + options_.fill_bytes)));
+  return grow_to(std::min(capacity_, file_.end() + options_.fill_bytes));
 }
 
 std::string LogWriter::path() const {

@@ -28,6 +28,9 @@ struct WriterOptions {
   /// Little, because batches wait meanwhile, and at the same place on all servers.
   std::uint64_t fill_bytes = 256 << 10;
   std::size_t spares_max = 2;
+  /// With less free disk space, segments end early and no spares are kept. So the log takes little
+  /// more than the entries that are still needed.
+  std::uint64_t low_space_bytes = 0;
 };
 
 class LogWriter {
@@ -86,6 +89,8 @@ class LogWriter {
   void seal(std::string& records);
   const OpenSegment::Write& lay_out(std::string_view records);
   Result<void> write_batch(std::string& records);
+  bool is_low_on_space() const;
+  Result<void> grow_to(std::uint64_t end);
   std::uint64_t fill_target(std::uint64_t end) const;
   void take_up(std::string_view records);
   Result<void> drop_segment(std::uint64_t id);

@@ -44,7 +44,7 @@ SpaceAdvice space_advice(const KeyspaceSizes& sizes, double state_bytes) {
   const KeyspaceRemedy& largest = *std::ranges::max_element(keyspace_remedies, {}, weight_of);
   if (weight_of(largest) <= blamed_share_min * state_bytes) {
     return {"No keyspace is known to be large, so look at queues, the catalog and the history.",
-            "conclave snapshot save state.snap && conclave snapshot inspect state.snap"};
+            "conclave snapshot save state.snap && conclave snapshot inspect state.snap", true};
   }
   const auto keys = static_cast<std::uint64_t>(size_in(sizes.keys, largest.keyspace));
   return {fmt::format("The largest keyspace is {}, with {} in {}.", largest.title,

@@ -143,6 +143,7 @@ std::span<const raft::Entry> Applier::apply_batch(std::span<const raft::Entry> e
   std::size_t count = 0;
   while (count < entries.size() && !is_at_verification_ && (count == 0 || !is_slice_over())) {
     const raft::Entry& entry = entries[count++];
+    batch->count_entry(entry.payload.size());
     apply_entry(entry, rows, *changes, decided);
     if (observer_ != nullptr) {
       observer_->entry_applied(entry.index.value, batch_time_.value_or(ApplyTime{}));

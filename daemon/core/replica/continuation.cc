@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/model/record.h"
+#include "daemon/core/quota/delete_growth.h"
 #include "daemon/core/replica/proposer.h"
 #include "daemon/core/state/state_machine.h"
 
@@ -27,6 +28,7 @@ void Proposer::finish(Proposal&& proposal, Outcome&& outcome) {
       (!proposal.from_peer || std::holds_alternative<ContinueJob>(proposal.command.body)))
     return hold(std::move(proposal), outcome);
   proposals_.forget(proposal);
+  if (may_remove_keys(proposal.command.body)) reclaim_after(proposal);
   if (outcome.job != 0 && outcome.error.empty()) {
     Proposal further;
     further.command.body = ContinueJob{outcome.job};
@@ -52,6 +54,34 @@ void Proposer::finish(Proposal&& proposal, Outcome&& outcome) {
   context_.answers.add(std::move(*proposal.caller), Result<Outcome>(std::move(outcome)));
 }
 
+/// Proposes a step's worth of work in the queue of the client that has caused it.
+void Proposer::enqueue_own(CommandBody body, const Proposal& cause) {
+  Proposal proposal;
+  proposal.command.body = std::move(body);
+  proposal.encoded = api::encode_record(proposal.command);
+  proposal.office = context_.term();
+  proposal.rows = command_rows_max;
+  proposal.client = cause.client;
+  proposal.flow.connection = cause.flow.connection;
+  enqueue(std::move(proposal));
+}
+
+/// Tombstones can take more space than the deleted keys did. So on a nearly full disk
+/// they are removed in step with the deletes, which could outrun a background job.
+void Proposer::reclaim_after(const Proposal& removal) {
+  removed_rows_ += removal.rows;
+  if (removed_rows_ < command_rows_max || !context_.leading) return;
+  removed_rows_ = 0;
+  resample_usage();
+  if (growth_.budget().is_nearly_full()) enqueue_own(ReapTombstones{UINT64_MAX}, removal);
+}
+
+/// A removal that has begun cannot be refused, and a full disk would stop the server.
+bool Proposer::awaits_space(const Proposal& proposal) const {
+  return std::holds_alternative<ContinueJob>(proposal.command.body) && context_.leading &&
+         !growth_.budget().fits_removal_step();
+}
+
 void Proposer::hold(Proposal&& proposal, const Outcome& outcome) {
   // The caller was told that the outcome is unknown, and may have written again since.
   if (!proposal.caller && !std::holds_alternative<ContinueJob>(proposal.command.body))
@@ -72,6 +102,7 @@ void Proposer::release_held() {
   if (std::exchange(seen_revision_, revision) != revision) moved_at_ = now;
   const auto is_due = [&](const Held& one) {
     if (context_.stopped || !one.proposal.cancellation.check(now)) return true;
+    if (awaits_space(one.proposal)) return false;
     if (revision >= one.revision && std::ranges::count(jobs, one.job) == 0) return true;
     if (std::holds_alternative<EndOverdue>(one.proposal.command.body))
       return now - one.since >= expiry_pause;
@@ -88,14 +119,7 @@ void Proposer::release_held() {
 void Proposer::resume_jobs() {
   const auto reader = context_.store.make_reader();
   const ReadSnapshot snapshot = reader->open();
-  for (const std::uint64_t job : open_jobs(snapshot.rows())) {
-    Proposal proposal;
-    proposal.command.body = ContinueJob{job};
-    proposal.encoded = api::encode_record(proposal.command);
-    proposal.office = context_.term();
-    proposal.rows = command_rows_max;
-    enqueue(std::move(proposal));
-  }
+  for (const std::uint64_t job : open_jobs(snapshot.rows())) enqueue_own(ContinueJob{job}, {});
 }
 
 }  // namespace conclave::daemon

@@ -4,6 +4,9 @@
 
 #include <algorithm>
 
+#include "base/core/humanize.h"
+#include "daemon/core/quota/delete_growth.h"
+
 namespace conclave::daemon {
 namespace {
 
@@ -11,8 +14,6 @@ namespace {
 constexpr std::uint64_t copies_in_state = 2;
 /// These, and the log.
 constexpr std::uint64_t copies_on_disk = 3;
-/// Disks that fill up together differ by less than this.
-constexpr std::uint64_t low_space_margin_bytes = 64 << 20;
 
 constexpr std::uint64_t reserve_bytes_min = 16 << 20;
 constexpr std::uint64_t reserve_bytes_max = 256 << 20;
@@ -20,6 +21,10 @@ constexpr std::uint64_t reserve_bytes_max = 256 << 20;
 constexpr std::uint64_t reserved_command_bytes_min = 256;
 /// Check results pass while this much of the disk is free, however much the operator reserves.
 constexpr std::uint64_t health_free_bytes_max = 64 << 20;
+/// A removal with more estimated rows needs as much room as a whole step.
+constexpr std::uint64_t small_removal_rows_max = 256;
+
+std::string space_text(std::uint64_t bytes) { return bytes_in_words(static_cast<double>(bytes)); }
 
 }  // namespace
 
@@ -32,6 +37,7 @@ std::uint64_t reserve_bytes(std::uint64_t quota_bytes) {
 bool GrowthGuard::sample(const Store::Usage& usage, std::uint64_t pending_bytes) {
   const bool refused = refusal_.has_value();
   usage_ = usage;
+  budget_ = DiskBudget(usage, free_space_min_bytes_);
   grown_bytes_ = pending_bytes;
   rewritten_bytes_ = 0;
   refusal_ = judge(SpaceClass::data, 0);
@@ -42,28 +48,44 @@ std::uint64_t GrowthGuard::taken_after(std::uint64_t bytes) const {
   return usage_->data_bytes + copies_in_state * (grown_bytes_ + bytes);
 }
 
-/// The file does not grow while it has unused pages, so commands then take no disk space.
-std::uint64_t GrowthGuard::free_after(std::uint64_t bytes) const {
+bool GrowthGuard::fits_disk(SpaceClass kind, std::uint64_t bytes) const {
   const std::uint64_t free = usage_->disk_free_bytes;
-  if (usage_->file_bytes > taken_after(bytes) + free_space_min_bytes_) return free;
-  return free - std::min(free, copies_on_disk * (grown_bytes_ + rewritten_bytes_ + bytes));
+  const std::uint64_t taken = copies_on_disk * (grown_bytes_ + rewritten_bytes_ + bytes);
+  return free - std::min(free, taken) >= free_bytes_min(kind);
 }
 
-/// Deleting frees no disk space until the file is defragmented. But while the file has unused
-/// pages, less free space is enough.
-std::uint64_t GrowthGuard::free_bytes_min(SpaceClass kind, std::uint64_t taken) const {
-  const std::uint64_t all = free_space_min_bytes_;
-  const bool has_unused_pages = usage_->file_bytes > taken + all;
+std::uint64_t GrowthGuard::free_bytes_min(SpaceClass kind) const {
+  const std::uint64_t all = budget_.reserved_bytes();
   if (kind == SpaceClass::health) return std::min(all / 4, health_free_bytes_max);
-  if (kind == SpaceClass::data) return has_unused_pages ? all / 2 : all;
-  return has_unused_pages ? all / 8 * 3 : all / 2;
+  return kind == SpaceClass::data ? all : all / 2;
+}
+
+std::string GrowthGuard::advice(bool may_save_snapshot) const {
+  if (!advise_) return "";
+  const SpaceAdvice found = advise_(static_cast<double>(usage_->data_bytes));
+  if (found.needs_snapshot && !may_save_snapshot) return ". " + found.finding;
+  return fmt::format(". {} Run `{}`", found.finding, found.command);
+}
+
+/// It advises a delete only if that can end the refusals.
+std::string GrowthGuard::disk_refusal() const {
+  const std::string facts = fmt::format(
+      "only {} are free on the data directory's disk, and {} are reserved (free_space_min_bytes)",
+      space_text(usage_->disk_free_bytes), space_text(budget_.reserved_bytes()));
+  if (budget_.bytes_to_free() == 0)
+    return facts + ": the writes under way may need the rest; try again, or enlarge the disk";
+  std::string text =
+      fmt::format("{}: free {} on that disk", facts, space_text(budget_.bytes_to_free()));
+  if (const std::uint64_t bytes = budget_.bytes_to_delete(); bytes != 0)
+    text += fmt::format(", or delete about {} of data{}", space_text(bytes), advice(false));
+  return text;
 }
 
 raft::DiskSpace GrowthGuard::disk_space() const {
   if (!usage_) return raft::DiskSpace::enough;
-  const std::uint64_t needed = free_bytes_min(SpaceClass::data, usage_->data_bytes);
+  const std::uint64_t needed = budget_.reserved_bytes();
   if (usage_->disk_free_bytes < needed) return raft::DiskSpace::none;
-  const std::uint64_t margin = std::min(free_space_min_bytes_, low_space_margin_bytes);
+  const std::uint64_t margin = std::min(free_space_min_bytes_, nearly_full_margin_bytes);
   return usage_->disk_free_bytes - needed < margin ? raft::DiskSpace::low : raft::DiskSpace::enough;
 }
 
@@ -87,22 +109,38 @@ std::optional<std::string> GrowthGuard::judge(SpaceClass kind, std::uint64_t byt
   if (!fits_quota(kind, bytes, history_bytes)) {
     return fmt::format(
         "the state uses {} bytes and its quota is {} (quota_bytes){}: delete data (deletes are "
-        "still allowed), retain less history (`conclave operator history`), or raise the quota",
+        "still allowed), retain less history (`conclave operator history`), or raise the quota{}",
         taken_after(bytes), quota_bytes_,
-        kind == SpaceClass::data ? "" : ", and the reserve beyond it is used up");
+        kind == SpaceClass::data ? "" : ", and the reserve beyond it is used up", advice(true));
   }
-  if (free_after(bytes) < free_bytes_min(kind, taken_after(bytes))) {
-    return fmt::format(
-        "only {} bytes are free on the data directory's disk, and {} are reserved "
-        "(free_space_min_bytes): free some space, or delete data (deletes are still allowed)",
-        free_after(bytes), free_space_min_bytes_);
-  }
+  if (!fits_disk(kind, bytes)) return disk_refusal();
   return std::nullopt;
+}
+
+Result<void> GrowthGuard::admit_removal(const CommandBody& body, std::uint64_t rows) const {
+  if (!usage_) return {};
+  const bool is_small = rows <= small_removal_rows_max;
+  // Sessions and leases must end even then. Their later steps wait for room instead.
+  if (!(is_small ? budget_.fits_small_delete() : budget_.fits_removal_step()) && deletes_keys(body))
+    return fail(ErrorCode::failed, Reason::no_space, "write refused: " + disk_refusal());
+  // No delete doubles the state.
+  if (is_small || store_ == nullptr || budget_.room_for_delete() >= usage_->data_bytes) return {};
+  const auto* const txn = etcd_txn_in(body);
+  if (txn == nullptr || !deletes_keys(body)) return {};
+  const auto reader = store_->make_reader();
+  const auto keys = etcd_delete_limit(*txn, reader->open().rows(), budget_.room_for_delete());
+  if (!keys) return {};
+  return fail(ErrorCode::too_large, Reason::no_space,
+              fmt::format("write refused: the disk has no room for the events of this delete: "
+                          "delete at most {} at a time, with a longer prefix or with `etcdctl del "
+                          "FIRST END`",
+                          counted(*keys, "key")));
 }
 
 Result<void> GrowthGuard::admit(const Command& command, std::uint64_t bytes) {
   if (!adds_to_state(command)) return {};
-  if (!refusal_ && !judge(SpaceClass::data, bytes)) {
+  if (!usage_ ||
+      (!refusal_ && fits_quota(SpaceClass::data, bytes, 0) && fits_disk(SpaceClass::data, bytes))) {
     grown_bytes_ += bytes;
     return {};
   }

@@ -6,12 +6,14 @@
 #include <boost/asio/async_result.hpp>
 #include <boost/asio/deferred.hpp>
 #include <boost/asio/this_coro.hpp>
+#include <map>
 #include <utility>
 
 #include "api/model/record.h"
 #include "base/core/assert.h"
 #include "base/core/reason_text.h"
 #include "base/run/log.h"
+#include "base/run/metric_families.h"
 #include "base/run/sharing/client_account.h"
 #include "daemon/core/replica/client_share.h"
 #include "daemon/core/replica/command_size.h"
@@ -58,12 +60,25 @@ Error undone_error(const Proposal& proposal, Error undone) {
   return undone;
 }
 
+SpaceAdvice advice_from(const Metrics& metrics, double state_bytes) {
+  const auto by_keyspace = [&metrics](const char* gauge) {
+    std::map<std::string, double> sizes;
+    for (const GaugeReading& one : read_series(metrics, gauge))
+      sizes[one.labels.front().value] = one.value;
+    return sizes;
+  };
+  return space_advice({by_keyspace(keyspace_bytes_gauge), by_keyspace(keyspace_keys_gauge)},
+                      state_bytes);
+}
+
 }  // namespace
 
-Proposer::Proposer(ReplicaContext& context)
+Proposer::Proposer(ReplicaContext& context, const Metrics& metrics)
     : context_(context),
       forwarder_(context, *this, proposals_),
-      growth_(context.options.quota_bytes, context.options.free_space_min_bytes, &context.store) {}
+      growth_(context.options.quota_bytes, context.options.free_space_min_bytes, &context.store) {
+  growth_.set_advisor(std::bind_front(advice_from, std::cref(metrics)));
+}
 
 Task<Result<Outcome>> Proposer::propose(Command&& command, bool as_leader, WriteOrigin origin) {
   // Older versions stop when they find an unknown field in the log.
@@ -175,10 +190,10 @@ Result<void> Proposer::admit(Proposal& proposal) {
   Result<void> admitted = growth_.admit(proposal.command, proposal.encoded.size());
   if (!admitted && !growth_.refusal()) {
     // The growth since the last sample is only an upper bound, which must not refuse a write.
-    next_usage_sample_ = {};
-    sample_usage(context_.clock.boot_now());
+    resample_usage();
     admitted = growth_.admit(proposal.command, proposal.encoded.size());
   }
+  if (admitted) admitted = growth_.admit_removal(proposal.command.body, proposal.rows);
   if (!admitted) context_.metrics.refused_growth.add();
   proposal.admitted = admitted.has_value();
   return admitted;
@@ -282,6 +297,9 @@ void Proposer::append_queued() {
       refuse(std::move(proposal), admitted.error());
     } else if (is_late(proposal)) {
       proposals_.forget(proposal);
+    } else if (awaits_space(proposal)) {
+      log_warn("server", "a large removal waits for disk space: free some, or enlarge the disk");
+      hold(std::move(proposal), {});
     } else {
       proposal.sent_in = {};
       if (&*end != &proposal) *end = std::move(proposal);
@@ -354,6 +372,11 @@ void Proposer::settle_skipped(raft::Index applied_from) {
       again.push_back(std::move(*retry));
   }
   proposals_.put_back(std::move(again));
+}
+
+void Proposer::resample_usage() {
+  next_usage_sample_ = {};
+  sample_usage(context_.clock.boot_now());
 }
 
 void Proposer::sample_usage(Nanos now) {

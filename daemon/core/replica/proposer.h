@@ -22,7 +22,7 @@ namespace conclave::daemon {
 
 class Proposer {
  public:
-  explicit Proposer(ReplicaContext& context);
+  Proposer(ReplicaContext& context, const Metrics& metrics);
 
   /// Any loop. `as_leader`: fail unless this server is, and stays, the leader of the current term.
   Task<Result<Outcome>> propose(Command&& command, bool as_leader, WriteOrigin origin = {});
@@ -82,6 +82,10 @@ class Proposer {
   void append_queued();
   void hold(Proposal&& proposal, const Outcome& outcome);
   void release_held();
+  void enqueue_own(CommandBody body, const Proposal& cause);
+  void reclaim_after(const Proposal& removal);
+  bool awaits_space(const Proposal& proposal) const;
+  void resample_usage();
   void expire_proposals(Nanos now);
 
   /// A command that has met an unfinished removal. It still counts toward the limits.
@@ -102,6 +106,7 @@ class Proposer {
   AgentOrder agent_order_;
   std::function<void(std::uint64_t)> feature_wanted_;
   bool flush_scheduled_ = false;
+  std::uint64_t removed_rows_ = 0;  ///< Estimated, since reclaim_after() last looked at the disk.
   Nanos next_sweep_{};
   Nanos next_usage_sample_{};
 };

@@ -16,7 +16,7 @@ constexpr Nanos lost_leader_silence_max = std::chrono::milliseconds(500);
 RaftReplica::RaftReplica(Loop& main, const Clock& clock, Metrics& metrics, Store& store,
                          const ReplicaOptions& options)
     : context_(main, clock, metrics, store, options),
-      proposer_(context_),
+      proposer_(context_, metrics),
       reads_(context_),
       applier_(context_, proposer_, reads_, metrics),
       peer_calls_(context_, proposer_, reads_),

@@ -23,8 +23,10 @@ template <class Writer>
 Task<Result<void>> write_whole(Loop* main, Snapshots* snapshots,
                                std::shared_ptr<std::unique_ptr<Writer>> writer,
                                std::function<Result<std::unique_ptr<Writer>>()> begin) {
+  CONCLAVE_CO_TRY_ASSIGN(const FileRoom room, snapshots->room_for_snapshot());
   const auto is_whole = std::make_shared<bool>(false);
-  const std::function<Result<void>()> step = [writer, is_whole, begin]() -> Result<void> {
+  const std::function<Result<void>()> step = [writer, is_whole, begin, room]() -> Result<void> {
+    CONCLAVE_TRY(room.check());
     bool is_damaged = false;
     const SkipDamagedRows skipping([&](std::string_view) { is_damaged = true; });
     if (!*writer) {

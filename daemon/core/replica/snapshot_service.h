@@ -64,6 +64,7 @@ class SnapshotService final : public Restorer {
   /// Where to write an upload, and the thread to do it on; for restore(). Any loop.
   std::string new_path() { return snapshots_.new_path(); }
   const std::string& directory() const { return snapshots_.directory(); }
+  Result<void> check_room(std::uint64_t bytes) const { return FileRoom{directory()}.check(bytes); }
   void on_worker(std::function<void()> work) { snapshots_.on_worker(std::move(work)); }
   /// Restores the snapshot in the file at `path`, which becomes this object's: looks at all of it,
   /// stores it on a majority, and proposes the command. Returns when it is carried out. Any loop.

@@ -174,7 +174,9 @@ Task<Result<void>> SnapshotTransfer::fetch_into(std::string path, std::string id
   if (!is_snapshot_id(id) || rpc_ == nullptr) {
     co_return fail(ErrorCode::not_found, "there is no such snapshot");
   }
+  const FileRoom room{snapshots_.directory()};
   for (std::uint64_t offset = 0; offset < size;) {
+    CONCLAVE_CO_TRY(room.check(bytes_to_install(size) - offset));
     const FileCall call = file_call(Kind::read, id, offset, size, {});
     Result<std::string> piece = co_await api::ask(*rpc_, address, snapshot_file_rpc, call);
     if (!piece) co_return std::unexpected(piece.error());

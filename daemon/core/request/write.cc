@@ -1,17 +1,14 @@
 #include "daemon/core/request/write.h"
 
 #include <chrono>
-#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
 #include <variant>
 
 #include "base/core/text.h"
-#include "base/run/metric_families.h"
 #include "base/run/random.h"
 #include "base/run/sleep.h"
-#include "daemon/core/quota/advice.h"
 #include "daemon/core/request/author.h"
 #include "daemon/core/request/authorization/command_permissions.h"
 #include "daemon/core/request/authorization/permissions.h"
@@ -74,24 +71,8 @@ Result<QuotaCharge> charge_quotas(AccessContext& context, KeyQuotas* quotas, Com
   return quotas->admit_each(state.rows(), *batch);
 }
 
-/// The leader knows only that the state is full. This server adds what fills it.
-void add_space_advice(const Metrics& metrics, Error& error) {
-  const auto by_keyspace = [&metrics](const char* gauge) {
-    std::map<std::string, double> sizes;
-    for (const GaugeReading& one : read_series(metrics, gauge))
-      sizes[one.labels.front().value] = one.value;
-    return sizes;
-  };
-  const SpaceAdvice advice =
-      space_advice({by_keyspace(keyspace_bytes_gauge), by_keyspace(keyspace_keys_gauge)},
-                   metrics.gauge_value("conclave.state.bytes"));
-  error.message += ". " + advice.finding + " Run `" + std::string(advice.command) + "`";
-}
-
 /// Audits the outcome, and removes the transaction results that the requester may not read.
 void show_to(AccessContext& context, const Requester& requester, Result<Outcome>& outcome) {
-  if (!outcome && outcome.error().reason == Reason::no_space)
-    add_space_advice(context.metrics, outcome.error());
   note_outcome(requester, outcome);
   report_refusal(outcome);
   if (!outcome.has_value() || !context.settings->acl.enabled) return;

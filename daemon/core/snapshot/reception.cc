@@ -1,7 +1,6 @@
 #include "daemon/core/snapshot/reception.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -9,24 +8,10 @@
 #include "daemon/core/snapshot/snapshot_files.h"
 #include "daemon/core/snapshot/snapshot_reader.h"
 #include "daemon/core/snapshot/stream.h"
+#include "daemon/core/store/disk_budget.h"
 #include "raft/core/configuration.h"
 
 namespace conclave::daemon {
-namespace {
-
-/// The state that is built from it needs about as much again.
-constexpr std::uint64_t space_factor = 2;
-
-Result<void> check_space(const std::string& directory, std::uint64_t size) {
-  CONCLAVE_TRY_ASSIGN(const std::uint64_t free, free_disk_bytes(directory));
-  if (size < free / space_factor) return {};
-  return fail(ErrorCode::io,
-              fmt::format("cannot receive a snapshot of {} bytes: {} has {} bytes free, but {} "
-                          "times the snapshot size is needed; free some disk space",
-                          size, directory, free, space_factor));
-}
-
-}  // namespace
 
 Reception::Reception(std::string directory, std::optional<raft::PartialSnapshot> partial)
     : directory_(std::move(directory)), partial_(std::move(partial)) {}
@@ -50,7 +35,7 @@ Result<void> Reception::begin(const raft::SnapshotMeta& snapshot) {
   partial_.reset();
   file_.close();
   CONCLAVE_TRY(forget_reception(directory_));
-  CONCLAVE_TRY(check_space(directory_, snapshot.size));
+  CONCLAVE_TRY(FileRoom{directory_}.check(bytes_to_install(snapshot.size)));
   CONCLAVE_TRY(write_sidecar(directory_, snapshot));
   const std::string path = receiving_path(directory_);
   CONCLAVE_TRY_ASSIGN(file_, open_file(path, O_RDWR | O_CREAT | O_TRUNC));
@@ -65,6 +50,7 @@ Result<void> Reception::append(const raft::SnapshotChunk& chunk) {
     return fail(ErrorCode::corrupt,
                 "snapshot chunk out of order: it does not follow the data received so far");
   }
+  CONCLAVE_TRY(FileRoom{directory_}.check(bytes_to_install(chunk.snapshot.size) - chunk.offset));
   const std::string path = receiving_path(directory_);
   if (!file_) {
     CONCLAVE_TRY_ASSIGN(file_, open_file(path, O_RDWR));

@@ -102,19 +102,41 @@ void Snapshots::make(Made made) {
   if (making_.empty()) begin_making();
 }
 
+Result<FileRoom> Snapshots::room_for_snapshot() const {
+  const Store::Usage usage = store_.usage();
+  FileRoom room{options_.directory, DiskBudget(usage, options_.disk_reserve_bytes).kept_by_copy()};
+  // The memtable's rows have yet to enlarge the state's file.
+  room.kept_bytes += usage.data_bytes - std::min(usage.data_bytes, usage.file_bytes);
+  CONCLAVE_TRY(room.check(usage.data_bytes));
+  return room;
+}
+
+/// Raft asks again with each heartbeat, so a lack of space is logged once a minute.
+void Snapshots::warn(std::string_view action, const Error& error) {
+  if (error.reason == Reason::no_space) {
+    const Nanos now = system_clock().boot_now();
+    if (now < next_space_warning_) return;
+    next_space_warning_ = now + std::chrono::minutes(1);
+  }
+  log_warn("snapshot", "cannot {} a snapshot: {}", action, error.message);
+}
+
 void Snapshots::begin_making() {
   making_ = std::exchange(waiting_, {});
+  const Result<FileRoom> room = room_for_snapshot();
+  if (!room)
+    return to_main([this, error = room.error()] { finish_making(std::unexpected(error)); });
   auto state = std::make_shared<std::optional<GenerationStore::Frozen>>(store_.freeze());
   raft::SnapshotMeta meta;
   meta.index = {(*state)->applied.index};
   meta.term = {(*state)->applied.term};
   meta.configuration = configuration_at_(meta.index);
   const Nanos began = system_clock().boot_now();
-  thread_.post([this, state, meta, began, path = new_path()]() mutable {
+  thread_.post([this, state, meta, began, room, path = new_path()]() mutable {
     auto writer = SnapshotWriter::begin(path, std::move(**state),
                                         raft::encode_configuration(meta.configuration));
     state->reset();
-    if (writer) return write_some({std::move(*writer), path, std::move(meta), began});
+    if (writer) return write_some({std::move(*writer), path, std::move(meta), began, *room});
     to_main([this, error = writer.error()] { finish_making(std::unexpected(error)); });
   });
 }
@@ -122,7 +144,8 @@ void Snapshots::begin_making() {
 /// The snapshot thread's. Rests between two pieces, and lets chunks be read.
 void Snapshots::write_some(Making making) {
   const Nanos began = system_clock().boot_now();
-  Result<bool> whole = making.writer->step();
+  const Result<void> fits = making.room.check();
+  Result<bool> whole = fits ? making.writer->step() : std::unexpected(fits.error());
   if (whole && *whole) {
     making.meta.id = making.writer->id();
     making.meta.size = making.writer->size();
@@ -152,7 +175,7 @@ void Snapshots::finish_making(Result<raft::SnapshotMeta> made) {
     added(made->id, made->index.value);
     transferred_.insert(made->id);
   } else {
-    log_warn("snapshot", "cannot create a snapshot: {}", made.error().message);
+    warn("create", made.error());
   }
   for (const Made& one : std::exchange(making_, {})) {
     if (made) hold(made->id);
@@ -183,7 +206,7 @@ void Snapshots::store(const raft::SnapshotChunk& chunk, std::function<void(Resul
     if (result) log_reception(chunk);
     to_main([this, result, id = chunk.snapshot.id, index = chunk.snapshot.index.value,
              whole = chunk.is_last(), stored] {
-      if (!result) log_warn("snapshot", "cannot receive a snapshot: {}", result.error().message);
+      if (!result) warn("receive", result.error());
       if (result && whole) {
         set_received(id);
         added(id, index);

@@ -26,6 +26,7 @@
 #include "daemon/core/snapshot/reception.h"
 #include "daemon/core/snapshot/snapshot_files.h"
 #include "daemon/core/snapshot/snapshot_writer.h"
+#include "daemon/core/store/disk_budget.h"
 #include "daemon/core/store/step_thread.h"
 #include "daemon/core/store/store.h"
 #include "raft/core/ports.h"
@@ -33,7 +34,8 @@
 namespace conclave::daemon {
 
 struct SnapshotOptions {
-  std::string directory;  ///< <data_dir>/snapshots; created if missing.
+  std::string directory;                 ///< <data_dir>/snapshots; created if missing.
+  std::uint64_t disk_reserve_bytes = 0;  ///< storage.free_space_min_bytes.
   std::size_t kept_max = 2;
   /// Part of the time that writing a snapshot leaves to others, of 10: it shares processor and disk
   /// with those who are waiting for an answer.
@@ -89,6 +91,8 @@ class Snapshots final : public raft::SnapshotPort {
   void hold(const std::string& id) { ++holds_[id]; }
   /// A file that is whole, synced and verified, put under its name by somebody else.
   void added(const std::string& id, std::uint64_t index);
+  /// The room for a snapshot of the present state; Reason::no_space if it would not fit.
+  Result<FileRoom> room_for_snapshot() const;
   /// What is committed now, to be written in another way.
   GenerationStore::Frozen freeze() { return store_.freeze(); }
   /// Runs on the snapshot thread.
@@ -103,6 +107,7 @@ class Snapshots final : public raft::SnapshotPort {
     std::string path;
     raft::SnapshotMeta meta;
     Nanos began{};
+    FileRoom room;
   };
 
   Snapshots(const SnapshotOptions& options, Loop& main, Metrics& metrics, GenerationStore& store,
@@ -115,6 +120,7 @@ class Snapshots final : public raft::SnapshotPort {
                       std::function<void()> done);
   void build_some(const std::shared_ptr<GenerationBuild>& build, std::function<void()> done);
   void set_received(const std::string& id);
+  void warn(std::string_view action, const Error& error);
   void remove_surplus();
   void remove_file_of(const std::string& id);
   /// Runs on main, unless this object is gone by then.
@@ -136,6 +142,7 @@ class Snapshots final : public raft::SnapshotPort {
   std::deque<Made> waiting_;                       ///< Came later: get the next.
   std::atomic<std::uint64_t> last_new_ = 0;
   std::set<std::string> transferred_;
+  Nanos next_space_warning_{};
   bool building_ = false;
   bool are_builds_paused_ = false;
   std::deque<std::function<void()>> builds_;  ///< To be begun.

@@ -13,7 +13,9 @@ namespace conclave::daemon {
 namespace {
 
 /// However full the disk is, a flush may write this much.
-constexpr std::uint64_t flush_bytes_min = 16 << 20;
+constexpr std::uint64_t flush_bytes_min = 1 << 20;
+/// With less free disk space, flushes and checkpoints take turns.
+constexpr std::uint64_t overlap_free_bytes_min = 128 << 20;
 
 class PooledReader final : public Reader {
  public:
@@ -61,6 +63,7 @@ std::unique_ptr<Checkpointer> LmdbStore::make_checkpointer(OpenGeneration& open)
   checkpointer->done = [this](AppliedPosition held) {
     if (on_checkpoint_ && tracking_.may_cut_log(held)) on_checkpoint_(held);
     advance();
+    if (on_room_ && !closed_) on_room_();
   };
   return checkpointer;
 }
@@ -70,6 +73,7 @@ class LmdbStore::Batch final : public WriteBatch, Rows {
   explicit Batch(LmdbStore& store) : store_(store) {}
 
   Rows& rows() override { return *this; }
+  void count_entry(std::uint64_t bytes) override { store_.entry_bytes_ += bytes; }
   void commit(AppliedPosition applied) override {
     CONCLAVE_ASSERT_WHY(store_.batch_open_, "a batch is committed once");
     CONCLAVE_ASSERT_WHY(applied.index >= store_.applied().index,
@@ -141,14 +145,27 @@ void LmdbStore::set_layers(const Layers& layers) {
   });
 }
 
+std::uint64_t LmdbStore::flush_bytes_max() const {
+  return std::max(flush_bytes_min, last_usage_.disk_free_bytes / 8);
+}
+
+/// A flush that waits for the previous checkpoint reuses the pages that the previous flush freed.
+/// A start replays the log without waiting, so the limit on memory comes first.
+bool LmdbStore::may_flush() const {
+  if (flush_ != nullptr) return false;
+  return last_usage_.disk_free_bytes >= overlap_free_bytes_min || !checkpointer_->is_under_way() ||
+         layers().active->memory_bytes() >= options_.memtable_bytes;
+}
+
 bool LmdbStore::is_flush_due() const {
   const Memtable& table = *layers().active;
   // LMDB reuses no page until the next checkpoint, so the file may grow by all that a flush writes.
   const std::uint64_t flush_bytes =
       table.memory_bytes() + std::min(table.keys() * lmdb_page_bytes, last_usage_.data_bytes);
-  return table.memory_bytes() >= options_.memtable_bytes || touched_rows_ >= options_.replay_rows ||
+  return std::max<std::uint64_t>(table.memory_bytes(), entry_bytes_) >= options_.memtable_bytes ||
+         touched_rows_ >= options_.replay_rows ||
          std::cmp_greater_equal(std::abs(table.growth_bytes()), options_.growth_bytes) ||
-         flush_bytes >= std::max(flush_bytes_min, last_usage_.disk_free_bytes / 8);
+         std::max(flush_bytes, entry_bytes_) >= flush_bytes_max();
 }
 
 void LmdbStore::batch_committed() {
@@ -175,7 +192,7 @@ void LmdbStore::advance() {
            (flush_ == nullptr || Checkpointer::mutant.begins_amid_flush);
   };
   if (may_checkpoint() && std::exchange(is_checkpoint_wanted_, false)) checkpointer_->start();
-  if (flush_ != nullptr || !(is_flush_due() || (is_flush_wanted_ && may_checkpoint()))) return;
+  if (!(is_flush_due() || (is_flush_wanted_ && may_checkpoint())) || !may_flush()) return;
   begin_flush();
   is_checkpoint_wanted_ = true;
   post_flush_step(flush_);
@@ -184,12 +201,14 @@ void LmdbStore::advance() {
 void LmdbStore::begin_flush() {
   CONCLAVE_ASSERT(flush_ == nullptr);
   set_layers({layers().environment, layers().active, make_memtable(applied())});
-  touched_rows_ = 0;
+  touched_rows_ = entry_bytes_ = 0;
   is_flush_wanted_ = false;
+  // The pages that the last commit frees stay pinned for one more checkpoint.
+  const std::uint64_t commit_bytes = std::min(options_.commit_bytes, flush_bytes_max());
   // With sync_full a start opens the last commit, so each must be a whole state.
-  flush_ = std::make_shared<Flush>(layers().environment, layers().flushing,
-                                   options_.sync_full ? UINT64_MAX : options_.commit_bytes,
-                                   commit_duration_);
+  flush_ =
+      std::make_shared<Flush>(layers().environment, layers().flushing,
+                              options_.sync_full ? UINT64_MAX : commit_bytes, commit_duration_);
 }
 
 /// Any thread.
@@ -200,6 +219,7 @@ void LmdbStore::post_flush_step(std::weak_ptr<Flush> flush) {
     main_.post([this, flush, alive = alive_] {
       if (!*alive || flush_ == nullptr || flush_ != flush.lock()) return;
       finish_flush();
+      last_usage_ = usage();
       advance();
       if (on_room_) on_room_();
     });
@@ -257,7 +277,7 @@ void LmdbStore::adopt(OpenGeneration generation) {
 
   generation_ = generation.number;
   origin_ = generation.origin;
-  touched_rows_ = 0;
+  touched_rows_ = entry_bytes_ = 0;
   is_flush_wanted_ = is_checkpoint_wanted_ = false;
   checkpointer_ = make_checkpointer(generation);
   set_layers({generation.environment, nullptr, make_memtable(generation.position.applied)});

@@ -29,7 +29,7 @@ class LmdbStore final : public GenerationStore, public CopyingStore {
 
   AppliedPosition applied() const override { return layers().active->newest().applied; }
   std::unique_ptr<WriteBatch> begin() override;
-  bool is_full() const override { return flush_ != nullptr && is_flush_due(); }
+  bool is_full() const override { return !may_flush() && is_flush_due(); }
   void on_room(std::function<void()> resume) override { on_room_ = std::move(resume); }
   std::unique_ptr<Reader> make_reader() override;
   std::unique_ptr<Reader> make_thread_reader() override;
@@ -68,7 +68,9 @@ class LmdbStore final : public GenerationStore, public CopyingStore {
   std::shared_ptr<Memtable> make_memtable(AppliedPosition applied) const;
   void set_layers(const Layers& layers);
   bool has_batches() const { return layers().active->newest().batch != 0; }
+  std::uint64_t flush_bytes_max() const;
   bool is_flush_due() const;
+  bool may_flush() const;
   void batch_committed();
   void advance();
   void begin_flush();
@@ -92,6 +94,7 @@ class LmdbStore final : public GenerationStore, public CopyingStore {
   bool closed_ = false;
 
   std::uint64_t touched_rows_ = 0;  ///< By the batches of the active memtable.
+  std::uint64_t entry_bytes_ = 0;   ///< The size of the log entries in those batches.
   mutable Usage last_usage_;
   std::shared_ptr<Flush> flush_;  ///< nullptr = none is under way.
   bool is_flush_wanted_ = false;

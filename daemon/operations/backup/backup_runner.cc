@@ -354,12 +354,7 @@ Task<Result<void>> BackupRunner::make_snapshot(SharedAssignment assignment) {
   if (assignment == assignment_ && state.is_on()) follow(state);
   if (*assignment->has_ended || !is_snapshot_due(*assignment)) co_return Result<void>();
   CONCLAVE_CO_TRY_ASSIGN(auto repository, open(*assignment));
-  const Store::Usage usage = core_.store.usage();
-  if (usage.disk_free_bytes < usage.data_bytes + core_.free_space_min_bytes) {
-    co_return fail(ErrorCode::unavailable,
-                   fmt::format("the data directory needs {} MB of free space for it",
-                               (usage.data_bytes + core_.free_space_min_bytes) / 1'000'000 + 1));
-  }
+  CONCLAVE_CO_TRY_ASSIGN(const FileRoom room, core_.snapshots.room_for_snapshot());
 
   const Nanos began = clock_.boot_now();
   const Nanos now = clock_.wall_now();
@@ -382,7 +377,8 @@ Task<Result<void>> BackupRunner::make_snapshot(SharedAssignment assignment) {
                          .configuration = raft::encode_configuration(core_.raft.configuration()),
                          .datacenter = core_.datacenter,
                          .server = core_.node_name,
-                         .estimated_bytes = usage.data_bytes,
+                         .estimated_bytes = core_.store.usage().data_bytes,
+                         .room = room,
                          .secrets = secrets_of(state)});
   CONCLAVE_ASSERT_WHY(assignment->job == nullptr, "an assignment makes one snapshot at a time");
   assignment->job = job;

@@ -82,6 +82,7 @@ Result<std::unique_ptr<SnapshotWriter>> SnapshotJob::write(GenerationStore::Froz
       return fail(ErrorCode::corrupt,
                   "its state has a damaged row: run `conclave operator verify`");
     if (is_whole) return writer;
+    CONCLAVE_TRY(order_.room.check());
     CONCLAVE_TRY(rest(writer->size()));
   }
 }

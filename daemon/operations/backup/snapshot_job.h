@@ -13,6 +13,7 @@
 #include "api/model/backup.h"
 #include "base/core/result.h"
 #include "base/run/clock.h"
+#include "daemon/core/store/disk_budget.h"
 #include "daemon/core/store/store.h"
 #include "daemon/operations/backup/repository.h"
 
@@ -33,6 +34,7 @@ class SnapshotJob {
     std::string datacenter;
     std::string server;
     std::uint64_t estimated_bytes = 0;
+    FileRoom room = {};  ///< For the file at `path`.
     ClusterSecrets secrets = {};
   };
 

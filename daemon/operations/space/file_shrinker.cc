@@ -13,6 +13,7 @@
 #include "base/run/run_on.h"
 #include "daemon/core/replica/replica.h"
 #include "daemon/core/replica/snapshot_transfer.h"
+#include "daemon/core/store/disk_budget.h"
 #include "daemon/core/store/online_copy.h"
 #include "daemon/operations/space/shrink_rules.h"
 
@@ -33,13 +34,14 @@ struct Rewrite {
   std::optional<OnlineCopy> copy;
   std::optional<CopySource> source;
   bool is_whole = false;
+  std::uint64_t kept_bytes = 0;  ///< The free disk space that the copy must leave.
 };
 
-Result<void> check_going_on(const ServerCore* core) {
+Result<void> check_going_on(const ServerCore* core, const Rewrite& rewrite) {
   if (core->jobs.is_stopped()) return fail(ErrorCode::unavailable, "the server is shutting down");
   if (core->snapshots.has_waiting_builds())
     return fail(ErrorCode::unavailable, "a snapshot is being installed");
-  if (core->store.usage().disk_free_bytes < core->free_space_min_bytes)
+  if (core->store.usage().disk_free_bytes < rewrite.kept_bytes)
     return fail(ErrorCode::failed, Reason::no_space, "the disk ran out of space for the copy");
   if (CopyingStore::of(core->store).changed_keys().keys.size() > changed_keys_max)
     return fail(ErrorCode::unavailable, "the copy cannot keep up with the writes");
@@ -66,12 +68,12 @@ Task<Result<void>> copy_step(const ServerCore* core, const std::shared_ptr<Rewri
 Task<Result<void>> copy_and_publish(const ServerCore* core, std::shared_ptr<Rewrite> rewrite) {
   CopyingStore& store = CopyingStore::of(core->store);
   while (!rewrite->is_whole) {
-    CONCLAVE_CO_TRY(check_going_on(core));
+    CONCLAVE_CO_TRY(check_going_on(core, *rewrite));
     CONCLAVE_CO_TRY(co_await copy_step(core, rewrite));
   }
   store.keep_log();
   for (;;) {
-    CONCLAVE_CO_TRY(check_going_on(core));
+    CONCLAVE_CO_TRY(check_going_on(core, *rewrite));
     if (store.is_logged()) break;
     co_await core->jobs.sleep(log_poll_interval);
   }
@@ -95,6 +97,7 @@ Task<Result<void>> rewrite_state(const ServerCore* core) {
     co_return fail(ErrorCode::unavailable, "a snapshot is being installed");
   CopyingStore& store = CopyingStore::of(core->store);
   const auto rewrite = std::make_shared<Rewrite>();
+  rewrite->kept_bytes = DiskBudget(core->store.usage(), core->free_space_min_bytes).kept_by_copy();
   Result<void> done = co_await copy_and_publish(core, rewrite);
   if (!done) {
     store.abandon_copy();

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/core/humanize.h"
+#include "daemon/core/store/disk_budget.h"
 
 namespace conclave::daemon {
 
@@ -16,7 +17,8 @@ bool is_worth_shrinking(const Store::Usage& usage, std::uint64_t used_before) {
 
 /// Writes go on meanwhile, and the copy gets an eighth more for them.
 Result<void> check_room_for_copy(const Store::Usage& usage, std::uint64_t free_space_min_bytes) {
-  const std::uint64_t needed = usage.data_bytes + usage.data_bytes / 8 + free_space_min_bytes;
+  const std::uint64_t needed = usage.data_bytes + usage.data_bytes / 8 +
+                               DiskBudget(usage, free_space_min_bytes).kept_by_copy();
   if (usage.disk_free_bytes >= needed) return {};
   return fail(ErrorCode::failed, Reason::no_space,
               fmt::format("a copy of the state needs {} of free disk space, but only {} are free: "

@@ -16,7 +16,7 @@ inline constexpr std::uint64_t unused_bytes_min = 256 << 20;
 /// sample. While they are falling, a delete is still under way, and the copy would come too early.
 bool is_worth_shrinking(const Store::Usage& usage, std::uint64_t used_before);
 
-/// Fails unless the disk can hold a copy of the state and still has `free_space_min_bytes` free.
+/// Fails unless the disk can hold a copy of the state within its budget (disk_budget.h).
 Result<void> check_room_for_copy(const Store::Usage& usage, std::uint64_t free_space_min_bytes);
 
 }  // namespace conclave::daemon

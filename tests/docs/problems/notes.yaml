@@ -112,6 +112,11 @@ problems:
         A keyspace or a prefix has reached 90% of [its quota](../operate/quotas.md#quotas-of-keys).
     disk_reserve_reached:
       when: Less than `storage.free_space_min_bytes` is free.
+      more: >-
+        Unused pages in the state's file lower the reserve, so [deleting
+        data](../operate/quotas.md#free-a-full-disk) can help too.
+    no_room_for_snapshot:
+      when: A server has less free disk space than the size of the state plus the reserve.
     disk_low:
       when: Less than 2 GB is free on the disk of the data directory.
     disk_slow:
@@ -133,9 +138,8 @@ problems:
       more: >-
         The history has already been trimmed, and `conclave doctor` names the largest keyspace.
         [Check results and locks go on](../operate/quotas.md#a-full-quota-or-disk), and writes
-        resume without a restart. On a full disk, deletes must free more than
-        `storage.free_space_min_bytes` inside the state's file, and the disk must have half that
-        much free.
+        resume without a restart. The error and the leader's log say [how much to free or to
+        delete](../operate/quotas.md#free-a-full-disk).
     writes_slow:
       when: The p99 commit time of the last 20 s is over 500 ms.
       more: >-

@@ -81,7 +81,7 @@ class Nodes(AdviceCase):
             self.ends(rule)
 
     @full_run
-    @follows("disk_low", "disk_reserve_reached", "writes_refused")
+    @follows("disk_low", "disk_reserve_reached", "writes_refused", "no_room_for_snapshot")
     def test_a_small_disk_is_enlarged(self) -> None:
         disk = self.folder / "disk"
         disk.mkdir()
@@ -90,13 +90,18 @@ class Nodes(AdviceCase):
         server = self.prepare()
         server.data_dir = str(disk / "data")
         server.start()
+        for number in range(60):
+            self.site.must("PUT", f"/v1/kv/fill/{number}", bytes(500_000))
+        restart(server)
+        restart(server, storage={"free_space_min_bytes": shutil.disk_usage(disk).free - (15 << 20)})
+        self.follow("no_room_for_snapshot", shows=str(disk))
         restart(server, storage={"free_space_min_bytes": 3 << 30})
         for rule in ("disk_low", "disk_reserve_reached"):
             self.follow(rule, shows=str(disk))
         eventually(lambda: server.put("/v1/kv/a", os.urandom(9)).status != 200, "writes succeed")
         self.follow("writes_refused", shows="free on disk")
         subprocess.run(["mount", "-o", "remount,size=8g", disk], check=True)
-        self.ends("disk_low", "disk_reserve_reached", "writes_refused")
+        self.ends("disk_low", "disk_reserve_reached", "writes_refused", "no_room_for_snapshot")
 
     @full_run
     @follows("quota_nearly_reached", "quota_reached")

@@ -1,10 +1,12 @@
 """Disks that hang, crawl, fill up, lose power, or hold damaged files."""
 
+import re
 import signal
 import struct
 import subprocess
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from events.event import BRIEF_S, event, follower, for_seconds, impaired, killed, last, roles
 from events.holding import hold
@@ -100,6 +102,49 @@ def full_disk_follower(run, rnd):
 def full_disk_all(run, rnd):
     """The disks of all servers fill up."""
     fill_disks(run, rnd, run.cluster.servers)
+
+
+@event("disks processes operator", needs_root=True, defers="features")
+def full_disk_remedy(run, rnd):
+    """All disks reach the reserve. The operator saves snapshots, and deletes as the error says."""
+    cluster, value = run.cluster, rnd.randbytes(400_000)
+    for number in range(130):
+        cluster.must("PUT", f"/v1/kv/bulk/{number}", value)
+    for batch in range(30):
+        names = [f"bulk/{batch}/{number}".ljust(400, "k") for number in range(64)]
+        cluster.must("PUT", "/v1/txn", [{"KV": {"Verb": "set", "Key": name}} for name in names])
+    free_mib = 64
+
+    def advised_command():
+        # Unused pages lower the reserve, and the log shrinks, so the disks fill by and by.
+        nonlocal free_mib
+        for server in cluster.servers:
+            server.disk.leave_free(free_mib << 20)
+        time.sleep(1.5)
+        reply = cluster.console().ask("PUT", f"/v1/kv/bulk/{rnd.random()}", value)
+        if reply.status == 200:
+            free_mib = max(free_mib - 4, 20)
+        return re.search(r"are reserved .* Run `conclave (.+)`", reply.text())
+
+    def ask_for_snapshots():
+        for server in cluster.servers:
+            reply = server.ask("GET", "/v1/snapshot?stale", timeout=30)
+            run.site.note(f"a snapshot of {server.node}: {reply.status}")
+            require(b"No space left" not in reply.body, "availability",
+                    f"a snapshot has filled the disk of {server.node}")
+
+    with impaired(*cluster.servers):
+        advice = cluster.wait(advised_command, "no error advises a delete", seconds=120)
+        ask_for_snapshots()
+        with ThreadPoolExecutor() as pool:
+            snapshots = pool.submit(ask_for_snapshots)
+            cluster.operate(*advice[1].replace("PREFIX", "bulk/").split())
+            snapshots.result()
+        cluster.eventually("PUT", "/v1/kv/bulk/again", value)
+        for server in cluster.servers:
+            require(server.is_running(), "availability", f"a full disk has stopped {server.node}")
+            server.disk.make_room()
+    cluster.must("DELETE", "/v1/kv/bulk/?recurse")
 
 
 def cut_power(run, victims):

@@ -4,6 +4,7 @@ root."""
 import contextlib
 import fcntl
 import os
+import shutil
 import struct
 import subprocess
 
@@ -42,6 +43,13 @@ class Disk:
                     while True:
                         os.posix_fallocate(file.fileno(), os.fstat(file.fileno()).st_size, size)
             file.truncate(os.fstat(file.fileno()).st_size - leaving_bytes)
+
+    def leave_free(self, free_bytes: int) -> None:
+        """Unlike fill(), this never leaves less, not even for a moment."""
+        with open(self.directory / "ballast", "ab") as file:
+            surplus = shutil.disk_usage(self.directory).free - free_bytes
+            if surplus > 0:
+                os.posix_fallocate(file.fileno(), os.fstat(file.fileno()).st_size, surplus)
 
     def make_room(self):
         (self.directory / "ballast").unlink(missing_ok=True)

@@ -110,6 +110,8 @@ const Cause causes[] = {
      "full: etcd /a/ (95%)."},
     {"disk_reserve_reached", "s2", [](Facts& f) { f.nodes[1].reserved_bytes = 6e9; },
      "storage.free_space_min_bytes reserves 6"},
+    {"no_room_for_snapshot", "s2", [](Facts& f) { f.nodes[1].reserved_bytes = 5e9; },
+     "but a snapshot needs 5"},
     {"disk_low", "s3", [](Facts& f) { f.nodes[2].free_bytes = 1.5e9; }, "1.5 GB free"},
     {"disk_slow", "s2", [](Facts& f) { f.nodes[1].slow_disk_s = 4; }, "has waited 4.0 s"},
     {"log_deleted", "s3", [](Facts& f) { f.nodes[2].is_log_deleted = true; }, "were deleted"},

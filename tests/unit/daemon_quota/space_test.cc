@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "daemon/core/quota/advice.h"
+#include "daemon/core/quota/delete_growth.h"
 #include "daemon/core/quota/key_count.h"
 #include "daemon/core/quota/space_class.h"
 #include "daemon/core/replica/growth_guard.h"
@@ -166,6 +167,49 @@ TEST_F(Space, the_quota_of_a_keyspace_has_a_bounded_reserve_for_locks) {
   int locks = 0;
   while (locks < 5000 && quotas.admit(rows, etcd_put("lock", 0, 7))) ++locks;
   EXPECT_EQ(locks, 1000);
+}
+
+TEST_F(Space, an_etcd_range_delete_is_limited_to_the_keys_whose_events_fit) {
+  for (int n = 10; n < 50; ++n) run(etcd_put(fmt::format("a/{}", n), 1000));
+  const auto limit = [&](std::string end, std::uint64_t room_bytes) {
+    api::etcd::RequestOp erase;
+    erase.request_delete_range = {.key = "a/", .range_end = std::move(end)};
+    api::etcd::RequestOp nested;
+    nested.request_txn.push_back({.failure = {erase}});
+    return etcd_delete_limit({.success = {nested}}, rows, room_bytes);
+  };
+  EXPECT_EQ(limit("a0", mib), std::nullopt);
+  EXPECT_EQ(limit("a0", 2100), 10U);
+  EXPECT_EQ(limit("a/20", 2100), std::nullopt) << "the advised number fits";
+  EXPECT_EQ(limit("a0", 0), 1U);
+}
+
+TEST(DiskBudget, both_remedies_end_the_refusals_at_any_reserve) {
+  for (const std::uint64_t reserve : {32 * mib, 64 * mib, 4096 * mib}) {
+    for (const std::uint64_t free : {16 * mib, reserve / 2, reserve - 1}) {
+      for (const std::uint64_t unused : {0 * mib, 10 * mib, 20 * mib}) {
+        const std::uint64_t used = 8192 * mib;
+        const auto after = [&](std::uint64_t freed, std::uint64_t deleted) {
+          return DiskBudget({used - deleted, used + unused, free + freed}, reserve);
+        };
+        const DiskBudget full = after(0, 0);
+        EXPECT_GT(full.bytes_to_free(), 0U);
+        EXPECT_EQ(after(full.bytes_to_free(), 0).bytes_to_free(), 0U);
+        EXPECT_EQ(after(0, full.bytes_to_delete()).bytes_to_free(), 0U);
+      }
+    }
+  }
+}
+
+TEST(DiskBudget, no_delete_is_advised_if_the_state_is_small_or_the_log_has_no_room) {
+  EXPECT_EQ(DiskBudget({10 * mib, 10 * mib, 40 * mib}, 64 * mib).bytes_to_delete(), 0U);
+  EXPECT_EQ(DiskBudget({900 * mib, 900 * mib, 10 * mib}, 64 * mib).bytes_to_delete(), 0U);
+}
+
+TEST(DiskBudget, a_copy_uses_the_reserve_only_if_writes_are_refused_already) {
+  EXPECT_EQ(DiskBudget({mib, mib, 100 * mib}, 64 * mib).kept_by_copy(), 64 * mib);
+  EXPECT_EQ(DiskBudget({mib, mib, 60 * mib}, 64 * mib).kept_by_copy(), 32 * mib);
+  EXPECT_EQ(DiskBudget({mib, 500 * mib, 60 * mib}, 64 * mib).kept_by_copy(), working_space_bytes);
 }
 
 /// Admits commands of 1 KiB until one is refused, and returns their bytes.

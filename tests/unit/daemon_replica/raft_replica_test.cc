@@ -7,6 +7,7 @@
 #include "base/run/loop_thread.h"
 #include "daemon/core/replica/command_size.h"
 #include "daemon/core/state/state_machine.h"
+#include "daemon/core/tables/kv.h"
 #include "tests/unit/daemon_replica/fixture.h"
 
 namespace conclave::daemon {
@@ -330,6 +331,30 @@ TEST_F(ReplicaTest, a_large_removal_is_answered_after_its_last_part) {
   EXPECT_TRUE((**removal)->done);
   EXPECT_EQ((**removal)->job, 0U);
   EXPECT_TRUE(open_jobs(store.rows()).empty());
+}
+
+TEST_F(ReplicaTest, a_removal_without_disk_space_is_refused_or_waits_between_its_steps) {
+  start_leading();
+  for (std::size_t i = 0; i < command_rows_max; ++i) propose(set_key(fmt::format("tree/{}", i)));
+  settle();
+  const Answer begun = propose(delete_tree("tree/"));
+  run();
+  store.use.disk_free_bytes = 8 << 20;
+  settle();
+  const Answer large = propose(delete_tree("tree"));
+  const Answer small = propose(delete_key("other"));
+  settle();
+  EXPECT_FALSE(*begun);
+  ASSERT_TRUE(*large && *small);
+  EXPECT_EQ((*large)->error().reason, Reason::no_space);
+  EXPECT_TRUE((*small)->has_value());
+
+  store.use.disk_free_bytes = 32 << 20;
+  wait(seconds(2));
+  settle();
+  ASSERT_TRUE(*begun);
+  EXPECT_TRUE((*begun)->has_value());
+  EXPECT_EQ(newest_tombstone(store.rows(), "tree/"), 0U);
 }
 
 TEST_F(ReplicaTest, the_same_request_id_is_applied_once) {

@@ -28,8 +28,9 @@ constexpr KeyRule storage_keys[] = {
      "etcd's keys",
      reloads_on_servers},
     {"storage.free_space_min_bytes", CONCLAVE_FIELD(replica.free_space_min_bytes),
-     "Conclave only: refuse writes when free disk space falls below this many bytes", size,
-     Range{0, 1LL << 50}},
+     "Conclave only: refuse writes when free disk space falls below this many bytes; "
+     "less than 32 MiB counts as 32 MiB",
+     size, Range{0, 1LL << 50}},
     {"storage.key_quotas", any,
      "Conclave only: [quotas on keys and bytes](../operate/quotas.md#quotas-of-keys) per prefix",
      reloads_on_servers},
@@ -62,6 +63,8 @@ constexpr KeyRule storage_keys[] = {
 
 /// The table of changes alone takes up to 16 MiB, however little is stored.
 constexpr std::uint64_t quota_bytes_min = 64 << 20;
+/// With less, a full disk has no room for the deletes that free it.
+constexpr std::uint64_t disk_reserve_bytes_min = 32 << 20;
 
 /// Each of these takes a block's label as the area of its quota. It returns a warning, or "".
 using QuotaLabel = Result<std::string> (*)(const std::string& label, api::KeyQuota& quota);
@@ -133,6 +136,12 @@ Result<void> settle_storage(Settings& settings, AgentConfig& config) {
     return refuse(fmt::format("{} must be 0 (none) or at least {}, not {}",
                               settings.place_of("storage.quota_bytes"), quota_bytes_min,
                               config.replica.quota_bytes));
+  }
+  if (config.replica.free_space_min_bytes < disk_reserve_bytes_min) {
+    config.replica.free_space_min_bytes = disk_reserve_bytes_min;
+    settings.warn(fmt::format("{} is raised to {} MiB, which deletes need on a full disk",
+                              settings.place_of("storage.free_space_min_bytes"),
+                              disk_reserve_bytes_min >> 20));
   }
   CONCLAVE_TRY(add_quotas(settings, "storage.key_quotas", label_kv_prefix, config));
   CONCLAVE_TRY(add_quotas(settings, "storage.token_quotas", label_token, config));

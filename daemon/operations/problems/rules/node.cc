@@ -73,6 +73,13 @@ Values disk_reserve_reached(const NodeFacts& node) {
                    {bytes_in_words(free), bytes_in_words(node.reserved_bytes)});
 }
 
+Values no_room_for_snapshot(const NodeFacts& node) {
+  const double needed = node.state_bytes + node.reserved_bytes;
+  const double free = node.free_bytes.value_or(needed);
+  return values_if(free >= node.reserved_bytes && free < needed,
+                   {bytes_in_words(free), bytes_in_words(needed)});
+}
+
 Values disk_low(const NodeFacts& node) {
   const double free = node.free_bytes.value_or(api::low_disk_bytes);
   return values_if(free < api::low_disk_bytes, {bytes_in_words(free)});
@@ -217,6 +224,10 @@ constexpr Rule node_table[] = {
      "rejected. {3}",
      "Delete data, or raise storage.quota_bytes.",
      "conclave snapshot save state.snap && conclave snapshot inspect state.snap"},
+    {"no_room_for_snapshot", Severity::warning, Kind::node, each_node<no_room_for_snapshot>,
+     "{0} has {1} of free disk space, but a snapshot needs {2}. It cannot make a backup, or send "
+     "the state to a new server.",
+     "Free some space, or enlarge the disk.", "df -h"},
     {"key_quota_nearly_reached", Severity::warning, Kind::cluster, key_quota_nearly_reached,
      "Quotas of keyspaces or prefixes are full or nearly full: {1}. Writes that would exceed them "
      "are rejected.",

@@ -98,6 +98,9 @@ Task<GrpcResult<void>> send_export(Call* call, EmptyMessage) {
   // It is held to the end, because it counts toward the snapshots that may be under way.
   const auto saved = co_await call->services.snapshots.save();
   if (!saved) co_return std::unexpected(snapshot_status(saved.error()));
+  // The pages of the exported file may be only half full.
+  const Result<void> fits = call->services.snapshots.check_room(2 * saved->size);
+  if (!fits) co_return std::unexpected(snapshot_status(fits.error()));
   const auto exported = co_await run_detached<ExportedFile>(
       &keyspace->context.loop, {"the export of the etcd keyspace", export_time_max},
       std::bind_front(export_to, saved->path, call->services.snapshots.new_path()));

@@ -23,6 +23,8 @@ void Keyspace::publish(const ChangeSet& changes) {
 Summary Keyspace::summary() const { return read_summary(whole_state(context).rows()); }
 
 GrpcStatus status_of(const Error& error) {
+  if (error.reason == Reason::no_space && error.code == ErrorCode::too_large)
+    return {GrpcCode::resource_exhausted, error.message};
   if (error.reason == Reason::no_space) return status_of(EtcdError::no_space);
   if (error.reason == Reason::token_not_found) return status_of(EtcdError::invalid_token);
   if (error.reason == Reason::cancelled) return {GrpcCode::cancelled, "context canceled"};

@@ -13,6 +13,7 @@
 #include "daemon/core/request/authorization/restored_objects.h"
 #include "daemon/core/snapshot/access_rows.h"
 #include "daemon/core/store/damage.h"
+#include "daemon/core/store/disk_budget.h"
 #include "daemon/core/store/write_out.h"
 #include "daemon/ports/http/operator/restore_report.h"
 
@@ -22,17 +23,6 @@ namespace {
 constexpr Nanos drain_max = std::chrono::minutes(10);
 /// Written so far and not handed to the disk yet, at most.
 constexpr std::uint64_t write_out_bytes = 4 << 20;
-/// The restored state needs about as much again, and so does a rewritten file or a later snapshot.
-constexpr std::uint64_t space_factor = 3;
-
-Result<void> check_space(const std::string& directory, std::uint64_t state_bytes) {
-  const std::uint64_t free = free_disk_bytes(directory).value_or(0);
-  if (state_bytes <= free / space_factor) return {};
-  return fail(ErrorCode::failed, Reason::no_space,
-              fmt::format("the leader's disk is too full for this snapshot: it needs {} bytes in "
-                          "{}, where {} are free: free some space",
-                          state_bytes * space_factor, directory, free));
-}
 
 }  // namespace
 
@@ -58,7 +48,7 @@ struct SnapshotUpload::Work {
 
   Result<void> write(std::string_view bytes) {
     if (size == 0 && !consul) {
-      CONCLAVE_TRY(check_space(directory, reader.expected_state_bytes()));
+      CONCLAVE_TRY(FileRoom{directory}.check(bytes_to_install(reader.expected_state_bytes())));
       if (begins_as_consul_state(bytes)) consul.emplace(path, ConsulImportLimits(), seal);
     }
     if (consul) return consul->feed(bytes);

@@ -1,0 +1,16 @@
+#pragma once
+
+/// Frees what deletes have left, so that they make room on a full disk. Main thread.
+
+#include <cstdint>
+
+#include "daemon/core/expiry/replica_jobs.h"
+
+namespace conclave::daemon {
+
+/// Removes all tombstones while the leader's disk is nearly full. Deleted values move to the
+/// history, so on a full disk it also trims as much of the oldest history as deletes add.
+void add_reclaiming_job(const ReplicaJobParts& parts, const Store& store,
+                        std::uint64_t disk_reserve_bytes);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,33 @@
+#pragma once
+
+/// What deletes add to the state before they free anything. Pure.
+///
+///   /v1/kv     two tombstones and a change for each key, which the leader can remove between steps
+///   etcd       an event for each key, which can be compacted only when the whole range is deleted.
+///              The end of a lease frees as much in the lease's index
+///   ZooKeeper  nothing
+
+#include <cstdint>
+#include <optional>
+
+#include "daemon/core/command/command.h"
+#include "daemon/core/store/rows.h"
+
+namespace conclave::daemon {
+
+/// Whether the command names keys of /v1/kv or of etcd to delete.
+bool deletes_keys(const CommandBody& body);
+
+/// Whether it does that, or may remove keys together with a session, a lease or a deadline.
+bool may_remove_keys(const CommandBody& body);
+
+/// If the range deletes of `txn` would add more than `room_bytes`, returns how many of their keys
+/// fit. Both branches count. It reads a bounded number of keys, and takes a range with more for the
+/// whole keyspace.
+std::optional<std::uint64_t> etcd_delete_limit(const api::etcd::TxnRequest& txn,
+                                               const ReadRows& rows, std::uint64_t room_bytes);
+
+/// The transaction of an etcd command; nullptr for any other command.
+const api::etcd::TxnRequest* etcd_txn_in(const CommandBody& body);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,74 @@
+#pragma once
+
+/// Divides the last free space of a server's disk among writes, deletes and the server's own files.
+///
+/// The state's file never shrinks by itself, so a delete frees only pages inside it. These unused
+/// pages count toward the reserve (storage.free_space_min_bytes), except for the part that the log
+/// needs. docs/internals/durability.md lists the rules that use this budget.
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+
+#include "base/core/result.h"
+#include "daemon/core/store/store.h"
+
+namespace conclave::daemon {
+
+/// What the log and the flushes need on a nearly full disk.
+inline constexpr std::uint64_t working_space_bytes = 16 << 20;
+/// A disk is nearly full when it has less than this beyond the reserve.
+inline constexpr std::uint64_t nearly_full_margin_bytes = 64 << 20;
+
+/// Pure. A reserve of 0 means that the disk is not watched.
+class DiskBudget {
+ public:
+  DiskBudget(const Store::Usage& usage, std::uint64_t reserve_bytes);
+
+  /// The free space below which writes that add data are refused.
+  std::uint64_t reserved_bytes() const;
+  bool is_nearly_full() const;
+
+  /// The free space that is missing for writes of any size; 0 if they are accepted.
+  std::uint64_t bytes_to_free() const;
+  /// How much the state must shrink instead; 0 also if no delete can make up for that space.
+  std::uint64_t bytes_to_delete() const;
+
+  /// How much a delete may enlarge the state until its history is compacted.
+  std::uint64_t room_for_delete() const;
+  /// Whether writes are refused, and deletes have no room to keep their history.
+  bool is_tight() const;
+  /// Whether there is room to delete a few keys, and for one step of a large removal.
+  bool fits_small_delete() const;
+  bool fits_removal_step() const;
+
+  /// The free space that a snapshot or a copy of the state must leave. Such a file never causes
+  /// writes to be refused. If they are refused already, it may use the reserve.
+  std::uint64_t kept_by_copy() const;
+
+ private:
+  /// Some unused pages are always pinned by the last checkpoint.
+  std::uint64_t reusable_bytes() const;
+
+  std::uint64_t reserve_;
+  std::uint64_t free_;
+  std::uint64_t used_;
+  std::uint64_t unused_;
+};
+
+/// The room for a large file. Check it before the first byte, and after each piece. Any thread.
+struct FileRoom {
+  std::string directory;
+  std::uint64_t kept_bytes = working_space_bytes;
+
+  /// Fails with Reason::no_space unless `kept_bytes` stay free after `bytes` more.
+  Result<void> check(std::uint64_t bytes = 0) const;
+};
+
+/// The disk space for a snapshot file and the state that is built from it, whose pages may be only
+/// half full.
+constexpr std::uint64_t bytes_to_install(std::uint64_t snapshot_bytes) {
+  return 3 * std::min<std::uint64_t>(snapshot_bytes, UINT64_MAX / 4);
+}
+
+}  // namespace conclave::daemon
