@@ -86,6 +86,12 @@ const Row rows[] = {
     {silent, [](Facts& f) { f.nodes[0].foreign_servers["10.0.0.2:8300"] = "why"; },
      "foreign_server no_leader"},
     {silent, [](Facts& f) { f.nodes[0].refused_calls["10.0.0.2:8300"] = "why"; }, "no_leader"},
+    {silent,
+     [](Facts& f) {
+       expired(f);
+       f.nodes[0].misdated_peers["s2"] = 9e6;
+     },
+     "clock_wrong certificate_expired no_leader"},
     {silent, become_agent, "agent_cut_off"},
     {silent,
      [](Facts& f) {
