@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "api/acl/replica_ids.h"
 #include "api/model/agentless.h"
-#include "api/model/replica_ids.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 

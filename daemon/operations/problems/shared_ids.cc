@@ -4,8 +4,8 @@
 #include <chrono>
 #include <map>
 
+#include "api/acl/replica_ids.h"
 #include "api/model/agentless.h"
-#include "api/model/replica_ids.h"
 #include "base/core/text.h"
 #include "daemon/core/tables/changes.h"
 #include "daemon/core/tables/check_definitions.h"

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "api/model/replica_ids.h"
+#include "api/acl/replica_ids.h"
 #include "base/core/text.h"
 #include "daemon/core/request/authorization/command_permissions.h"
 #include "daemon/core/request/path.h"

@@ -7,7 +7,7 @@
 #include "agent/rules/definitions.h"
 #include "agent/rules/maintenance.h"
 #include "agent/rules/validate.h"
-#include "api/model/replica_ids.h"
+#include "api/acl/replica_ids.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/net/names.h"

@@ -1,4 +1,4 @@
-#include "api/model/replica_ids.h"
+#include "api/acl/replica_ids.h"
 
 #include <algorithm>
 #include <string>
