@@ -68,7 +68,7 @@ std::uint64_t DiskBudget::kept_by_copy() const {
   const std::uint64_t kept = bytes_to_free() == 0
                                  ? reserved_bytes()
                                  : std::min(reserved_bytes() / 2, 2 * working_space_bytes);
-  return std::max(kept, working_space_bytes);
+  return std::max(kept, log_space_bytes);
 }
 
 Result<void> FileRoom::check(std::uint64_t bytes) const {

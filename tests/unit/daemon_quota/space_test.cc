@@ -209,7 +209,7 @@ TEST(DiskBudget, no_delete_is_advised_if_the_state_is_small_or_the_log_has_no_ro
 TEST(DiskBudget, a_copy_uses_the_reserve_only_if_writes_are_refused_already) {
   EXPECT_EQ(DiskBudget({mib, mib, 100 * mib}, 64 * mib).kept_by_copy(), 64 * mib);
   EXPECT_EQ(DiskBudget({mib, mib, 60 * mib}, 64 * mib).kept_by_copy(), 32 * mib);
-  EXPECT_EQ(DiskBudget({mib, 500 * mib, 60 * mib}, 64 * mib).kept_by_copy(), working_space_bytes);
+  EXPECT_EQ(DiskBudget({mib, 500 * mib, 60 * mib}, 64 * mib).kept_by_copy(), 8 * mib);
 }
 
 /// Admits commands of 1 KiB until one is refused, and returns their bytes.
