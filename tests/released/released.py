@@ -9,7 +9,7 @@
                                       TTL, history), `shelves` (prefix retention, a token bucket,
                                       a fenced write), `trails` (version chains, the changes of
                                       an instance whose node is gone), `versions` (catalog
-                                      history), `level-9` or `level-10` (see released_level*.py)
+                                      history), `level-9` to `level-11` (see released_level*.py)
 
 The archived server was killed with entries in its log, so a check also replays that release's log.
 """
@@ -30,6 +30,7 @@ import released_backups as backups
 import released_etcd as etcd
 import released_level9 as level9
 import released_level10 as level10
+import released_level11 as level11
 import zookeeper_released as zookeeper
 from http_client import request
 from server_process import ServerProcess, free_port
@@ -322,6 +323,7 @@ PARTS = {
     "trails": (leave_trails, [HISTORY, f"{HISTORY}?before=12", "/v1/kv/app/color", STREAM]),
     "level-9": (level9.fill, level9.READS),
     "level-10": (level10.fill, level10.READS),
+    "level-11": (level11.fill, level11.READS),
     "versions": (leave_versions, []),
 }
 
