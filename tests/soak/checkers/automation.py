@@ -3,17 +3,25 @@ monotonicity cover the guarantee's other two parts, since no fault excuses anyth
 
 from checkers.checker import Checker
 from checkers.convergence import read
+from events.event import Event
 
-VOTERS_MIN = 3
+
+def tolerance(voters: set[str]) -> int:
+    return (len(voters) - 1) // 2
+
+
+def may_cost_votes(event: Event) -> bool:
+    """An operator may remove a server, and one that has lost its data is a learner at first."""
+    if event.family in ("clocks", "mutants", "outages"):
+        return event.name == "removed-server-stays-out"
+    return "operator" in event.controls or event.family in ("members", "forgetting")
 
 
 class Automation(Checker):
     def start(self) -> None:
         voters = self.run.cluster.wait(self.voters, "the leader lists no voters")
         self.count()
-        has_operator = any("operator" in event.controls and event.family != "mutants"
-                           for event in self.run.step.events)
-        if not has_operator and "previous" not in self.site.traits:
+        if not any(may_cost_votes(event) for event in self.run.step.events):
             self.run.step.spawn(self.watch, voters)
 
     def voters(self) -> set[str]:
@@ -23,7 +31,7 @@ class Automation(Checker):
 
     def watch(self, before: set[str]) -> None:
         while self.run.step.goes_on(1):
-            if voters := self.voters():
+            if not self.run.cluster.may_remove_dead_voters() and (voters := self.voters()):
                 self.count()
-                if len(voters) < min(len(before), VOTERS_MIN):
+                if tolerance(voters) < tolerance(before):
                     self.report("voters", f"of {sorted(before)}, only {sorted(voters)} still vote")
