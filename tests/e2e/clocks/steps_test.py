@@ -103,10 +103,12 @@ class Clocks(unittest.TestCase):
         revoked.node.kill()
         self.await_output(server, "failed", "members")
         server.cli("force-leave", revoked.host)
+        self.await_job(server, agent, server)  # News of the revocation would cause renewals too.
         for host in (server, agent):
             host.node.send_signal(signal.SIGSTOP)
+        server.set_clock(7)  # A hypervisor's pause may not count as boot time.
+        agent.set_clock(0, suspended_days=7)
         for host in (server, agent):
-            host.set_clock(0, suspended_days=7)
             host.node.send_signal(signal.SIGCONT)
         self.await_job(server, agent)
 
