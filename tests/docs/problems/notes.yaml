@@ -40,6 +40,7 @@ problems:
     agent_cut_off:
       when: The answering agent reaches no server.
     two_histories:
+      2: ADDRESS
       when: The cluster was rebuilt, and both the rebuilt and another history have a leader.
       more: >-
         [Retire one](../operate/joining.md#two-histories). A history that is unused stops by itself.
