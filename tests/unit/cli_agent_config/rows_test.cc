@@ -79,7 +79,8 @@ TEST(Rows, a_range_contains_the_default_and_its_bounds_fit_the_field) {
       auto config = load({{rule.path, written(rule, bound)}},
                          R"(server = true, cert_file = "c", key_file = "k")");
       ASSERT_TRUE(config) << config.error().message;
-      EXPECT_EQ(stored(rule, *config), std::to_string(bound));
+      const bool is_raised = rule.path == "storage.free_space_min_bytes" && bound == 0;
+      EXPECT_EQ(stored(rule, *config), std::to_string(is_raised ? 32 << 20 : bound));
     }
   }
 }

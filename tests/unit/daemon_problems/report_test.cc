@@ -111,10 +111,11 @@ TEST(ProblemReport, a_client_sees_what_it_may_read_and_learns_that_there_may_be_
   EXPECT_EQ(names_in(seen_with(R"(key "mails" { policy = "read" })")),
             (Names{"no_leader", "dead_letters mails", "not_checked"}));
   EXPECT_EQ(names_in(seen_with(R"(operator = "read")")),
-            (Names{"no_leader", "disk_low s2", "not_checked"}));
+            (Names{"no_leader", "disk_low s2", "no_room_for_snapshot s2", "not_checked"}));
   EXPECT_EQ(names_in(seen_with("operator = \"read\"\nkey_prefix \"\" { policy = \"read\" }\n"
                                "service_prefix \"\" { policy = \"read\" }")),
-            (Names{"no_leader", "disk_low s2", "service_down web", "dead_letters mails"}));
+            (Names{"no_leader", "disk_low s2", "service_down web", "no_room_for_snapshot s2",
+                   "dead_letters mails"}));
 }
 
 TEST(ProblemReport, the_output_of_a_check_needs_permission_to_read_its_node) {
