@@ -37,8 +37,8 @@ Result<int> run_retire_history(const Invocation& call) {
     return refuse("Nothing was changed. In a script, add -yes.");
   CONCLAVE_TRY_ASSIGN(const auto done, ask_retirement(call, "POST"));
   call.out << "\nRetired. Its agents now move to this history. Its servers keep their data, and "
-              "serve nothing.\nTo use one again, stop it, move its data directory aside, and join "
-              "it as a new server.\n";
+              "serve nothing.\nTo use one again, stop it, move its data directory and its own "
+              "backups aside, and join it anew.\n";
   if (!done.silent.empty()) {
     call.err << fmt::format(
         "Warning: no answer from {}. If a server starts there, retire it too.\n",

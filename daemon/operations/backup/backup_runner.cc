@@ -274,7 +274,8 @@ Task<Result<void>> BackupRunner::refuse_other_history(SharedAssignment assignmen
   }
   co_return fail(ErrorCode::conflict,
                  "the destination has changes that this cluster never made. If its disks were "
-                 "copied or rolled back, give it a destination of its own");
+                 "copied or rolled back, give it a destination of its own. If a retired history "
+                 "wrote them, move the cluster's folder there aside");
 }
 
 StoredIncremental BackupRunner::incremental_of(const Assignment& assignment,

@@ -131,7 +131,8 @@ TEST(PeerHello, refusals_say_what_to_do) {
   from.sender.recovery_epoch = 2;
   EXPECT_EQ(judge(from, identity("me"), std::nullopt)->sentence,
             "this cluster was recovered without server sender (epoch 3, the server has epoch 2): "
-            "move its data directory away and rejoin it as a new server");
+            "unless you keep its history with `operator retire-history`, move its data directory "
+            "away and rejoin it as a new server");
 }
 
 TEST(PeerHello, seed_differs_with_everything_it_is_made_of) {

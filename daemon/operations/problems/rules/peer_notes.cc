@@ -37,7 +37,7 @@ std::vector<std::string> peer_notes(const Facts& facts) {
       notes.push_back(fmt::format("Refusal: {} called {}: {}", node.name, peer, reason));
     }
     for (const auto& [peer, reason] : node.refused_callers) {
-      if (is_member(peer)) continue;
+      if (has_server || is_member(peer)) continue;
       notes.push_back(fmt::format("Refusal: {} called {}: {}", peer, node.name, reason));
     }
   }
