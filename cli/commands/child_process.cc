@@ -39,10 +39,11 @@ void explain_background_wait(const std::set<pid_t>& processes) {
     std::getline(std::ifstream(fmt::format("/proc/{}/comm", pid)), program);
     names.push_back(fmt::format("{} ({})", pid, printable(program)));
   }
-  print_wrapper_notice(fmt::format(
-      "waiting for the command's background processes [{}]. Start a daemon with setsid -f, or "
-      "pass -ignore-background to finish when the command exits.",
-      fmt::join(names, ", ")));
+  print_wrapper_notice(
+      fmt::format("waiting for the command's background processes [{}]. Start a daemon with setsid "
+                  "-f and redirect its output, or "
+                  "pass -ignore-background to finish when the command exits.",
+                  fmt::join(names, ", ")));
 }
 
 /// The group of a daemon that an earlier command has left may have no leader any more.

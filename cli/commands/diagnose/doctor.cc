@@ -229,12 +229,12 @@ api::ProblemReport read_report(const AgentClient& client) {
   if (!report) return {.problems = {cluster_not_checked(report.error())}};
   const Nanos ahead = certainly_ahead(parse_utc(report->checked_at).value_or(after), before, after);
   if (std::chrono::abs(ahead) >= api::clock_difference_max) {
-    report->problems.push_back(
-        doctors_own("host_clock_skew", api::severity::warning,
-                    fmt::format("The clock on {} is {} {} this host's clock.", report->node,
-                                time_in_words(std::chrono::abs(ahead)),
-                                ahead > Nanos{} ? "ahead of" : "behind"),
-                    "timedatectl status"));
+    report->problems.push_back(doctors_own(
+        "host_clock_skew", api::severity::warning,
+        fmt::format("The clock on {} is {} {} this host's clock. Check this host first.",
+                    report->node, time_in_words(std::chrono::abs(ahead)),
+                    ahead > Nanos{} ? "ahead of" : "behind"),
+        "timedatectl status"));
   }
   return std::move(*report);
 }

@@ -22,7 +22,7 @@ Result<void> check_room_for_copy(const Store::Usage& usage, std::uint64_t free_s
   if (usage.disk_free_bytes >= needed) return {};
   return fail(ErrorCode::failed, Reason::no_space,
               fmt::format("a copy of the state needs {} of free disk space, but only {} are free: "
-                          "delete data or free some space first",
+                          "free some space first",
                           bytes_in_words(static_cast<double>(needed)),
                           bytes_in_words(static_cast<double>(usage.disk_free_bytes))));
 }
