@@ -187,6 +187,7 @@ Task<Result<bool>> Registration::find_in_catalog() {
 }
 
 Task<Result<void>> Registration::renew() {
+  if (has_moved_) co_return Result<void>();
   std::string token = client_.token_in_file();
   if (was_accepted()) {
     // The token goes first, or the agent would report a new status with the revoked one.
@@ -196,12 +197,28 @@ Task<Result<void>> Registration::renew() {
     if (!sent && sent.error().code != ErrorCode::not_found) co_return sent;
     registered_token_.reset();
     CONCLAVE_CO_TRY_ASSIGN(const Ownership found, co_await find_owner());
-    if (found.owner == Owner::other_wrapper) co_return Result<void>();
+    if (found.owner == Owner::other_wrapper) co_return co_await look_for_move();
   }
   CONCLAVE_CO_TRY(co_await take_over());
   if (phase_ != Phase::serving) co_return Result<void>();
   registered_token_ = std::move(token);
   co_return co_await send_heartbeat();
+}
+
+/// A second start at the same address is no move: it often fails, and this process must then
+/// return.
+Task<Result<void>> Registration::look_for_move() {
+  CONCLAVE_CO_TRY_ASSIGN(
+      const Found found,
+      co_await agent_.get("/v1/agent/service/" + escape_path(service_.id), {}, request_limit_));
+  const auto successor = decode_answer<api::AgentService>(found.body);
+  if (!successor || successor->address == address_) co_return Result<void>();
+  has_moved_ = true;
+  reporter_.say(
+      LogLevel::warn,
+      fmt::format("{} has moved to another address. Restart this command to take it back.",
+                  service_.id));
+  co_return Result<void>();
 }
 
 Task<Result<void>> Registration::pass_on_token(std::string token) {
@@ -264,6 +281,7 @@ Task<Result<void>> Registration::send_registration(bool replaces_checks) {
     if (!address) co_return fail(sent.error().message, address.error());
     service.address = std::move(*address);
   }
+  address_ = service.address;
   announcement_ = fmt::format("Registered {}{}{}.", service.id,
                               service.address.empty() ? "" : " at ", service.address);
   for (const std::string& warning : service_flags::meta_warnings(service))

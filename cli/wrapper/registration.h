@@ -65,7 +65,7 @@ class Registration {
     unconfirmed,  ///< A failed request may have arrived. Next: sending.
     accepted,     ///< Heartbeats show whether the agent still has it. Next: resending or replaced.
     resending,    ///< Next: accepted, even after an error.
-    replaced,     ///< Another wrapper has the ID. Next: resending.
+    replaced,     ///< Another wrapper has the ID. Next: resending, unless `has_moved_`.
   };
   /// Whether the catalog has the instance. An agent accepts it even if it cannot reach a server.
   enum class Listing : std::uint8_t {
@@ -80,6 +80,7 @@ class Registration {
 
   Task<void> keep_renewing();
   Task<Result<void>> renew();
+  Task<Result<void>> look_for_move();
   Task<void> review_listing();
   Task<void> keep_confirming();
   Task<Result<bool>> find_in_catalog();
@@ -123,6 +124,9 @@ class Registration {
   std::string
       announcement_;  ///< Printed when the catalog has the last registration; "" afterwards.
   bool was_listed_ = false;
+  std::string address_;  ///< The address of the last registration; "" = the agent's.
+  /// A wrapper at another address has taken the ID, as in a failover. This one never takes it back.
+  bool has_moved_ = false;
   bool was_offered_ = false;
 };
 

@@ -7,6 +7,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 from closed_server import ClosedServer
@@ -208,6 +209,18 @@ class Run(unittest.TestCase):
         self.assertEqual(running.exit_code(), 7)
         draining.exit_code()
         self.assertEqual(self.states(), [(newest.port, "passing")])
+
+    def test_a_replaced_wrapper_returns_unless_its_id_has_moved(self):
+        old = self.start("-id=primary", "-ttl=3s", "-address=127.0.0.1")
+        for address, words in (("127.0.0.1", "taken over"), ("127.0.0.2", "has moved")):
+            self.await_state(old, "passing")
+            new = self.start("-id=primary", "-drain=0", f"-address={address}")
+            eventually(lambda words=words: old.said(words))
+            new.process.terminate()
+            new.exit_code()
+        eventually(lambda: self.states() == [])
+        time.sleep(3)  # Three heartbeats.
+        self.assertEqual(self.states(), [])
 
     def test_a_process_that_exits_is_deregistered_and_gives_its_exit_code(self):
         flags = ("run", "-service", self.service, "-drain=1h")
