@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/model/operator.h"
+#include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/run/clock.h"
