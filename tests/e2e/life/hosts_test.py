@@ -114,6 +114,10 @@ class Hosts(unittest.TestCase):
         agent.start()
         self.assertEqual(early.node.exit_code(), 1)
         await_listing(agent)
+        await_doctor(cluster.server, f"On {early.ip}, empty")
+        # `doctor` names one copy of each node, and the agent remembers this one until it restarts.
+        agent.restart()
+        await_listing(agent)
 
         # Only the leader can tell this one.
         unaware.separate_from([agent])
