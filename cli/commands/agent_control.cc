@@ -64,6 +64,11 @@ Result<int> run_leave(const Invocation& call) {
     return fail("Error leaving", body.error());
   }
   call.out << "Graceful leave complete\n";
+  if (call.terminal.is_screen) {
+    call.out
+        << "A node with a join list rejoins at its next start, also after a reboot. To keep it "
+           "out, disable\nits service, and run `conclave force-leave NODE` on a server.\n";
+  }
   return exit_ok;
 }
 
@@ -71,7 +76,8 @@ const DeclaredCommand leave_command({
     .name = "leave",
     .summary = "Leave the cluster and stop the agent",
     .help = R"(
-  Tells the agent to leave the cluster and exit. Other members see it as left, not as failed.)",
+  Tells the agent to leave the cluster and exit. Other members see it as left, not as failed.
+  A node with a join list rejoins at its next start, so disable its service if it is to stay out.)",
     .arguments = any_arguments,
     .run = run_leave,
 });

@@ -38,7 +38,8 @@ Result<int> run_retire_history(const Invocation& call) {
   CONCLAVE_TRY_ASSIGN(const auto done, ask_retirement(call, "POST"));
   call.out << "\nRetired. Its agents now move to this history. Its servers keep their data, and "
               "serve nothing.\nTo use one again, stop it, move its data directory and its own "
-              "backups aside, and join it anew.\n";
+              "backups aside, and join it anew.\nIf `doctor` reports one as not responding, run "
+              "`conclave force-leave NODE`.\n";
   if (!done.silent.empty()) {
     call.err << fmt::format(
         "Warning: no answer from {}. If a server starts there, retire it too.\n",
