@@ -1,12 +1,26 @@
 #include "cli/commands/columns.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/core/printable.h"
+#include "cli/commands/colour.h"
+#include "cli/commands/command.h"
 
 namespace conclave::cli {
+namespace {
 
-std::string align_columns(std::vector<std::vector<std::string>> rows) {
+Colour cell_colour(const TableRows& rows, std::size_t row, std::size_t column) {
+  if (row == 0) return Colour::bold;
+  if (column >= rows.front().size()) return Colour::none;
+  const std::string& heading = rows.front()[column];
+  const bool is_status = heading == "Status" || heading == "State" || heading == "Health";
+  return is_status ? status_colour(rows[row][column]) : Colour::none;
+}
+
+}  // namespace
+
+std::string align_columns(TableRows rows, TableLayout layout, bool has_colour) {
   for (auto& row : rows) {
     for (std::string& cell : row) cell = printable(cell);
   }
@@ -15,16 +29,32 @@ std::string align_columns(std::vector<std::vector<std::string>> rows) {
     widths.resize(std::max(widths.size(), row.size()), 0);
     for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
   }
+  const bool is_coloured = has_colour && layout.has_heading;
   std::string text;
-  for (const auto& row : rows) {
+  for (std::size_t n = 0; n < rows.size(); ++n) {
+    const auto& row = rows[n];
     for (std::size_t i = 0; i < row.size(); ++i) {
-      text += row[i];
-      if (i + 1 < row.size()) text.append(widths[i] - row[i].size() + 2, ' ');
+      text += in_colour(is_coloured ? cell_colour(rows, n, i) : Colour::none, row[i]);
+      if (i + 1 < row.size()) text.append(widths[i] - row[i].size() + layout.gap, ' ');
     }
     text += '\n';
   }
   return text;
 }
+
+void print_table(const Terminal& terminal, TableRows rows, TableLayout layout) {
+  terminal.out << align_columns(std::move(rows), layout, wants_colour(terminal));
+}
+
+void print_list(const Invocation& call, std::string_view json, TableRows rows, TableLayout layout) {
+  if (call.wants_json()) {
+    call.out << json << "\n";
+  } else {
+    print_table(call.terminal, std::move(rows), layout);
+  }
+}
+
+std::string text_cell(std::string text) { return text.empty() ? "-" : std::move(text); }
 
 std::string time_cell(std::string time) {
   const std::size_t dot = time.find('.');
