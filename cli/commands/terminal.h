@@ -29,6 +29,10 @@ struct Terminal {
   /// data_dir that it names, or "".
   std::function<Result<std::string>(const std::string& path)> check_configuration = {};
   bool is_screen = false;  ///< `out` is a terminal, not a pipe or a file.
+  bool is_consul = false;  ///< The program was called under the name `consul`.
+
+  /// False if a script may be reading `out`, and expect the lines that Consul prints.
+  bool shows_own_name() const { return is_screen && !is_consul; }
 };
 
 }  // namespace conclave::cli

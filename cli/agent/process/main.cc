@@ -1,4 +1,4 @@
-/// The program: `conclave`, or `consul` through a link of that name, which behaves the same.
+/// The program: `conclave`, or `consul` through a link of that name.
 
 #include <unistd.h>
 
@@ -50,7 +50,8 @@ int run(int argc, char** argv) {
                     api::http_call_blocking,
                     api::http_call,
                     check_configuration,
-                    ::isatty(STDOUT_FILENO) == 1};
+                    ::isatty(STDOUT_FILENO) == 1,
+                    name == "consul"};
   const Arguments arguments(argv + std::min(argc, 1), argv + argc);
   const DeclaredCommand agent(agent_command());
   const int code = dispatch(declared_commands(), name, terminal, arguments);
