@@ -1,6 +1,6 @@
 #pragma once
 
-/// Summary of a snapshot restore or of its dry run.
+/// Summary of a snapshot restore or of its dry run, and the rule for another cluster's data.
 
 #include <cstdint>
 #include <optional>
@@ -10,6 +10,25 @@
 #include "api/model/field.h"
 
 namespace conclave::api {
+
+/// The two clusters of a restore. A text is "" if the source or the target does not tell it.
+struct RestoreOrigin {
+  std::string source_id = {};
+  std::string source_datacenter = {};
+  std::string target_id = {};
+  std::string target_datacenter = {};
+  bool is_foreign = false;  ///< The two are known to differ.
+  /// Why the restore needs the operator to name the source's ID; "" if it does not.
+  std::string refusal = {};
+
+  static constexpr auto fields() {
+    using O = RestoreOrigin;
+    return FieldTable{
+        field(0, "SourceID", &O::source_id), field(0, "SourceDatacenter", &O::source_datacenter),
+        field(0, "TargetID", &O::target_id), field(0, "TargetDatacenter", &O::target_datacenter),
+        field(0, "Foreign", &O::is_foreign), field(0, "Refusal", &O::refusal)};
+  }
+};
 
 struct RestorePlan {
   // Counts of the objects in the snapshot.
@@ -24,13 +43,15 @@ struct RestorePlan {
   std::optional<std::string> deleted = {};
   /// The notes that name the tokens, users and rules that come back.
   std::vector<std::string> returning = {};
+  RestoreOrigin origin = {};  ///< Releases before 0.6.0 omit it.
 
   static constexpr auto fields() {
     using P = RestorePlan;
     return FieldTable{field(0, "Keys", &P::keys),         field(0, "Nodes", &P::nodes),
                       field(0, "Services", &P::services), field(0, "Sessions", &P::sessions),
                       field(0, "Tasks", &P::tasks),       field(0, "Notes", &P::notes),
-                      field(0, "Deleted", &P::deleted),   field(0, "Returning", &P::returning)};
+                      field(0, "Deleted", &P::deleted),   field(0, "Returning", &P::returning),
+                      field(0, "Origin", &P::origin)};
   }
 };
 
@@ -52,5 +73,10 @@ struct RestoredCluster {
                       field(0, "EtcdRevision", &C::etcd_revision), field(0, "Empty", &C::is_empty)};
   }
 };
+
+/// Servers call this for the plan, which the web interface shows. The commands call it themselves,
+/// because they also restore parts, and into servers of earlier releases.
+RestoreOrigin restore_origin(const std::string& source_id, const std::string& source_datacenter,
+                             const RestoredCluster& target);
 
 }  // namespace conclave::api

@@ -12,10 +12,6 @@
 namespace conclave::cli {
 namespace {
 
-bool are_known_to_differ(const std::string& one, const std::string& other) {
-  return !one.empty() && !other.empty() && one != other;
-}
-
 std::string with_cluster(const std::string& text, const std::string& datacenter,
                          const std::string& id) {
   return text + (datacenter.empty() ? "" : ", datacenter " + datacenter) +
@@ -39,8 +35,8 @@ Result<api::RestoredCluster> ask_for_target(const AgentClient& client) {
 
 void RestoreEnds::print_head(const Invocation& call, std::string deletions,
                              std::vector<std::string> returning) const {
-  const bool is_foreign = are_known_to_differ(source.cluster_id, target.id) ||
-                          are_known_to_differ(source.datacenter, target.datacenter);
+  const bool is_foreign =
+      api::restore_origin(source.cluster_id, source.datacenter, target).is_foreign;
   const ReportHead head{
       .source = with_cluster(source.name + (is_foreign ? " of ANOTHER cluster" : ""),
                              source.datacenter, source.cluster_id),
@@ -58,14 +54,11 @@ Result<void> RestoreEnds::check_origin(const Invocation& call) const {
   const std::string named = call.flags.text("cluster");
   if (!source.cluster_id.starts_with(named))
     return refuse("the source is not from cluster " + named + ", so nothing was changed");
-  if (!named.empty() || source.cluster_id.empty() || source.cluster_id == target.id ||
-      target.is_empty || call.flags.is_on("dry-run") || must_ask(call))
+  const auto origin = api::restore_origin(source.cluster_id, source.datacenter, target);
+  if (origin.refusal.empty() || !named.empty() || call.flags.is_on("dry-run") || must_ask(call))
     return {};
   return refuse(fmt::format("{}, so nothing was changed. If you mean it, add -cluster {}",
-                            target.id.empty()
-                                ? "the target does not tell whether the source is its own"
-                                : "the source is another cluster's and the target has data",
-                            printable(source.cluster_id)));
+                            origin.refusal, printable(source.cluster_id)));
 }
 
 Result<api::RestoredCluster> restored_cluster(const Invocation& call, Spelling spelling) {

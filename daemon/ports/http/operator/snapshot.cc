@@ -7,6 +7,7 @@
 
 #include "api/codec/writer.h"
 #include "api/formats/archive/archive_writer.h"
+#include "api/model/restore_plan.h"
 #include "api/rest/respond.h"
 #include "base/run/file.h"
 #include "daemon/cluster/federation/federation.h"
@@ -109,6 +110,10 @@ Task<Result<SnapshotUpload::Arrived>> receive_snapshot(ServerContext* context,
                        ". Finish the upgrade with `conclave operator feature-level -raise`, after "
                        "which no server can be downgraded, and restore again");
   }
+  arrived.plan.origin = api::restore_origin(arrived.meta.cluster_id, arrived.meta.datacenter,
+                                            {.id = arrived.target_id,
+                                             .datacenter = context->settings->datacenter,
+                                             .is_empty = arrived.is_target_empty});
   std::vector<std::string>& notes = arrived.plan.notes;
   if (is_dry_run && !arrived.unused.empty()) {
     notes.push_back("Stored but not used, for a later version or a migration back to Consul: " +

@@ -87,6 +87,7 @@ struct SnapshotUpload::Work {
                     .notes = std::move(access.notes),
                     .deleted = deleted};
     note_returning_objects(access.rows, target.rows, arrived.plan.returning);
+    arrived.is_target_empty = !has_client_data(present);
     arrived.grace_note = describe_grace(survey.grace_times);
     arrived.needs_rules = is_consul_format && uses_other_protocols(present);
     acls.add_note(arrived.plan.notes);
@@ -184,6 +185,8 @@ Task<Result<SnapshotUpload::Arrived>> SnapshotUpload::finish(RestoreTarget targe
     arrived.id = encode_hex(work_->digest.finish());
   }
   auto present = co_await service_.present();
+  arrived.meta = *meta;
+  arrived.target_id = present->cluster_id;
   arrived.rules = {
       .is_consul_format = work_->consul.has_value(),
       .knows_holders = !meta->cluster_id.empty() && meta->cluster_id == present->cluster_id,

@@ -26,6 +26,9 @@ class SnapshotUpload final : public api::BodySink,
   struct Arrived {
     std::string path;  ///< The caller's, to be restored or removed; "" after a dry run.
     api::RestorePlan plan;
+    api::ArchiveMeta meta;
+    std::string target_id;  ///< The ID of this cluster.
+    bool is_target_empty = false;
     std::uint64_t feature_level = 0;
     RestoreRules rules;
     std::string grace_note;    ///< For the plan, if the restore follows `rules`.
