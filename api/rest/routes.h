@@ -309,6 +309,7 @@ inline constexpr RouteRow rows[] = {
     {put, "/v1/acl/bootstrap", ordinary, none, unfenced, Scope::primary, leader},
     {post, "/v1/acl/login", ordinary, none, unfenced},
     {post, "/v1/acl/logout", ordinary, parts, unfenced, Scope::primary},
+    {get, "/v1/internal/acl/oidc-methods", ordinary, none, unrelayed},
     {post, "/v1/acl/oidc/auth-url", ordinary, none, unfenced},
     {post, "/v1/acl/oidc/callback", ordinary, none, unfenced},
     {get, "/v1/acl/replication", ordinary, none, unrelayed},

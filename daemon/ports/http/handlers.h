@@ -24,8 +24,8 @@ Handler list_auth_methods, create_auth_method, update_auth_method, get_auth_meth
 Handler list_binding_rules, create_binding_rule, update_binding_rule, get_binding_rule,
     delete_binding_rule;
 Handler list_templates, get_template, preview_template;
-Handler bootstrap, login, begin_oidc, finish_oidc, logout, replication, authorize, grant,
-    permissions;
+Handler bootstrap, login, list_oidc_methods, begin_oidc, finish_oidc, logout, replication,
+    authorize, grant, permissions;
 Handler disabled, removed;
 }  // namespace acl
 namespace autopilot {

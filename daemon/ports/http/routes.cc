@@ -160,6 +160,7 @@ constexpr Endpoint server_endpoints[] = {
     {{put, "/v1/acl/bootstrap"}, acl::bootstrap},
     {{post, "/v1/acl/login"}, acl::login},
     {{post, "/v1/acl/logout"}, acl::logout},
+    {{get, "/v1/internal/acl/oidc-methods"}, acl::list_oidc_methods},
     {{post, "/v1/acl/oidc/auth-url"}, acl::begin_oidc},
     {{post, "/v1/acl/oidc/callback"}, acl::finish_oidc},
     {{get, "/v1/acl/replication"}, acl::replication},

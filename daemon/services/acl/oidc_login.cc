@@ -114,6 +114,10 @@ Task<Result<api::AclToken>> finish_oidc_login(AccessContext* context, Requester 
   CONCLAVE_CO_TRY_ASSIGN(auto by, co_await wait_for_oidc_method(context, &requester, login.method));
   CONCLAVE_CO_TRY_ASSIGN(auto identity,
                          co_await identify_by_code(context, &by, &login, std::move(body.code)));
+  // The token's description is how the history and maintenance name a person.
+  const api::BindVariables claims = api::variables_of(identity);
+  if (const auto user = claims.find("value.user"); user != claims.end() && !user->second.empty())
+    login.meta["user"] = user->second;
   co_return co_await issue_login_token(context, &requester, std::move(by.method),
                                        std::move(identity), std::move(login.meta));
 }

@@ -255,6 +255,7 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
       {delete_it, "/v1/acl/token/:", "/v1/acl/token/spare", "----+"},
       {post_it, "/v1/internal/acl/authorize", "/v1/internal/acl/authorize", "+-+++",
        R"([{"Resource":"key","Segment":"a","Access":"read"}])"},
+      {get_it, "/v1/internal/acl/oidc-methods", "/v1/internal/acl/oidc-methods", "+++++"},
       {get_it, "/v1/internal/acl/grant", "/v1/internal/acl/grant", "+-+++"},
       {get_it, "/v1/acl/templated-policies", "/v1/acl/templated-policies", "----+"},
       {get_it, "/v1/acl/templated-policy/name/:", "/v1/acl/templated-policy/name/x", "----+"},

@@ -1,11 +1,14 @@
-// The endpoints of an OIDC browser login. The first returns the issuer's login URL, and the second
-// exchanges the authorization code for a token.
+// The endpoints of an OIDC browser login. They list the auth methods, return the issuer's login
+// URL, and exchange the authorization code for a token.
 
 #include <chrono>
+#include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "api/codec/writer.h"
+#include "daemon/core/tables/acl.h"
 #include "daemon/ports/http/acl/acl_requests.h"
 #include "daemon/ports/http/handlers.h"
 #include "daemon/services/acl/oidc_login.h"
@@ -16,7 +19,25 @@ namespace {
 
 constexpr std::string_view oidc_decoding = "Failed to decode request body";
 
+/// A client reads this before it has a token, so it has nothing but the names.
+AclAnswer oidc_method_names(const AclView& view) {
+  std::vector<std::map<std::string, std::string>> names;
+  visit_acl_auth_methods(view.rows, [&](const api::AclAuthMethod& method) {
+    if (method.type == "oidc")
+      names.push_back({{"Name", method.name}, {"DisplayName", method.display_name}});
+    return true;
+  });
+  return api::to_json(names);
+}
+
 }  // namespace
+
+Task<api::Response> acl::list_oidc_methods(ServerContext* context, Requester requester,
+                                           api::Request request, std::string) {
+  requester.token.clear();  // It may have expired.
+  return serve_acl_read(context, std::move(requester), std::move(request), AclNeed::nothing,
+                        oidc_method_names);
+}
 
 Task<api::Response> acl::begin_oidc(ServerContext* context, Requester requester,
                                     api::Request request, std::string) {
