@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view nameless_resources[] = {"acl", "etcd", "keyring", "mesh", "operator"};
 constexpr std::string_view how_to_use_a_token =
-    "Save its secret to a file, and set CONSUL_HTTP_TOKEN_FILE";
+    "Save its secret to a file, and set CONCLAVE_HTTP_TOKEN_FILE";
 
 /// Removes `start` from the front of `text`, and then the letters after it, which it returns.
 std::string_view take_word_after(std::string_view start, std::string_view& text) {

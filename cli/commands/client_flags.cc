@@ -57,12 +57,15 @@ Error error_of_response(const api::ClientResponse& response, Retries retries) {
           reason};
 }
 
+/// Returns CONCLAVE_`name`, or CONSUL_`name` if the former is unset or empty.
+std::string variable_in_force(const Terminal& terminal, std::string_view name) {
+  const std::string own = fmt::format("CONCLAVE_{}", name);
+  return terminal.environment(own).value_or("").empty() ? fmt::format("CONSUL_{}", name) : own;
+}
+
 std::optional<std::string> variable(const Terminal& terminal, std::string_view name) {
-  for (std::string_view prefix : {"CONCLAVE_", "CONSUL_"}) {
-    auto value = terminal.environment(std::string(prefix) + std::string(name));
-    if (value && !value->empty()) return value;
-  }
-  return std::nullopt;
+  const auto value = terminal.environment(variable_in_force(terminal, name));
+  return value && !value->empty() ? value : std::nullopt;
 }
 
 /// The value of a flag, or else of the variable that stands for it.
@@ -84,8 +87,8 @@ Result<bool> switched(const Terminal& terminal, const char* name, bool otherwise
   for (const char* no : {"0", "f", "false", "no", "off"}) {
     if (equal_ignoring_case(*word, no)) return false;
   }
-  return fail(ErrorCode::bad_request,
-              fmt::format("CONSUL_{} is \"{}\"; use true or false", name, *word));
+  return fail(ErrorCode::bad_request, fmt::format("{} is \"{}\"; use true or false",
+                                                  variable_in_force(terminal, name), *word));
 }
 
 Result<TlsOptions> read_tls_options(const ParsedFlags& flags, const Terminal& terminal) {
@@ -98,7 +101,7 @@ Result<TlsOptions> read_tls_options(const ParsedFlags& flags, const Terminal& te
   return options;
 }
 
-/// In this order: -token-file, -token, CONSUL_HTTP_TOKEN_FILE, CONSUL_HTTP_TOKEN.
+/// In this order: -token-file, -token, CONCLAVE_HTTP_TOKEN_FILE, CONCLAVE_HTTP_TOKEN.
 Result<void> read_token(const ParsedFlags& flags, const Terminal& terminal,
                         ClientOptions& options) {
   std::string file = flags.text("token-file");
@@ -145,7 +148,7 @@ std::string_view hidden_results_note(const api::ClientRequest& request,
       request.headers, [](const auto& header) { return header.name == "X-Consul-Token"; });
   if (has_token || response.header("x-consul-default-acl-policy") != "deny") return {};
   return "Note: no token was given, so results that need a permission are hidden. Use -token-file "
-         "or CONSUL_HTTP_TOKEN.";
+         "or CONCLAVE_HTTP_TOKEN.";
 }
 
 std::string escape(std::string_view text, std::string_view also_plain) {
@@ -176,18 +179,18 @@ std::string TokenFile::current() {
 
 std::span<const FlagSpec> client_flags() {
   static const std::array<FlagSpec, 12> flags = {{
-      {"http-addr", false, "address of the agent [127.0.0.1:8500], or CONSUL_HTTP_ADDR"},
-      {"token", false, "token for the request, or CONSUL_HTTP_TOKEN"},
-      {"token-file", false, "file with the token, or CONSUL_HTTP_TOKEN_FILE"},
+      {"http-addr", false, "address of the agent [127.0.0.1:8500], or CONCLAVE_HTTP_ADDR"},
+      {"token", false, "token for the request, or CONCLAVE_HTTP_TOKEN"},
+      {"token-file", false, "file with the token, or CONCLAVE_HTTP_TOKEN_FILE"},
       {"datacenter", false, "datacenter to query"},
       {"stale", true, "allow stale reads from any server, not only the leader"},
-      {"ca-file", false, "PEM file with the CA certificates to trust, or CONSUL_CACERT"},
-      {"ca-path", false, "directory of CA certificates to trust, or CONSUL_CAPATH"},
-      {"client-cert", false, "PEM file with the client certificate, or CONSUL_CLIENT_CERT"},
-      {"client-key", false, "PEM file with the client's private key, or CONSUL_CLIENT_KEY"},
+      {"ca-file", false, "PEM file with the CA certificates to trust, or CONCLAVE_CACERT"},
+      {"ca-path", false, "directory of CA certificates to trust, or CONCLAVE_CAPATH"},
+      {"client-cert", false, "PEM file with the client certificate, or CONCLAVE_CLIENT_CERT"},
+      {"client-key", false, "PEM file with the client's private key, or CONCLAVE_CLIENT_KEY"},
       {"tls-server-name", false,
        "server name to expect in the certificate, or "
-       "CONSUL_TLS_SERVER_NAME"},
+       "CONCLAVE_TLS_SERVER_NAME"},
       {"namespace", false, "accepted without effect: there are no namespaces"},
       {"partition", false, "accepted without effect: there are no partitions"},
   }};

@@ -208,7 +208,7 @@ application() {
 After=conclave-agent.service
 [Service]
 User=shop
-Environment=CONSUL_HTTP_TOKEN_FILE=/etc/shop.token
+Environment=CONCLAVE_HTTP_TOKEN_FILE=/etc/shop.token
 ExecStart=conclave run -service shop -port 8080 -check-http / -- \
   busybox httpd -f -p 8080 -h /srv/shop
 KillMode=mixed
@@ -228,7 +228,7 @@ start_timers() {
 [Service]
 Type=oneshot
 User=report
-Environment=CONSUL_HTTP_TOKEN_FILE=/etc/report.token
+Environment=CONCLAVE_HTTP_TOKEN_FILE=/etc/report.token
 ExecStart=conclave lock -fair report/run -- sh -c 'exec >>/export/runs; echo %H; sleep 2; echo %H'
 END
     write $n $UNITS/report.timer <<<$'[Timer]\nOnCalendar=*:*:0/5\nAccuracySec=1ms'

@@ -53,11 +53,11 @@ type Options struct {
 	// TTL is the time after which the servers free the lock of a silent holder.
 	// The default is 20 s, and the minimum is 1 s.
 	TTL time.Duration
-	// Addresses are agents or servers of one cluster, tried in turn. Default: CONSUL_HTTP_ADDR.
+	// Addresses are agents or servers of one cluster, tried in turn. Default: CONCLAVE_HTTP_ADDR.
 	Addresses []string
-	// Token is the ACL token. Default: CONSUL_HTTP_TOKEN_FILE, then CONSUL_HTTP_TOKEN.
+	// Token is the ACL token. Default: CONCLAVE_HTTP_TOKEN_FILE, then CONCLAVE_HTTP_TOKEN.
 	Token string
-	// CAFile has the CA certificates for https:// addresses. Default: CONSUL_CACERT.
+	// CAFile has the CA certificates for https:// addresses. Default: CONCLAVE_CACERT.
 	CAFile string
 	// OnOverrun is called on another goroutine if the work still runs when a lost lock is about
 	// to expire. Pass ExitProcess for work that uses neither its context nor its fence.
@@ -521,8 +521,15 @@ func limitKeepAlives[Socket ~int | ~uintptr](link *net.TCPConn,
 
 // The variables mean the same as for the conclave command.
 
+func variableInForce(name string) string {
+	if os.Getenv("CONCLAVE_"+name) != "" {
+		return "CONCLAVE_" + name
+	}
+	return "CONSUL_" + name
+}
+
 func variable(name string) string {
-	return firstOf(os.Getenv("CONCLAVE_"+name), os.Getenv("CONSUL_"+name))
+	return os.Getenv(variableInForce(name))
 }
 
 func boolVariable(name string, fallback bool) (bool, error) {
@@ -534,13 +541,13 @@ func boolVariable(name string, fallback bool) (bool, error) {
 	case "0", "f", "false", "no", "off":
 		return false, nil
 	default:
-		return false, fmt.Errorf("CONSUL_%s is %q; use true or false", name, word)
+		return false, fmt.Errorf("%s is %q; use true or false", variableInForce(name), word)
 	}
 }
 
 func parseAddress(text string) (*url.URL, error) {
 	if strings.Contains(text, "@") && !strings.HasPrefix(text, "unix:") {
-		return nil, errors.New("an address cannot contain a password; use CONSUL_HTTP_AUTH")
+		return nil, errors.New("an address cannot contain a password; use CONCLAVE_HTTP_AUTH")
 	}
 	forcesTLS, err := boolVariable("HTTP_SSL", false)
 	if err != nil {

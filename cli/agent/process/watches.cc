@@ -132,7 +132,8 @@ class Watches::Watch {
     ProcessOptions process;
     process.argv = definition_.args.empty() ? child_argv({definition_.handler}, true, terminal_)
                                             : definition_.args;
-    process.environment = {"CONSUL_INDEX=" + std::to_string(news.index)};
+    process.environment = {"CONCLAVE_INDEX=" + std::to_string(news.index),
+                           "CONSUL_INDEX=" + std::to_string(news.index)};
     process.input = news.json + "\n";
     process.output_max = output_bytes_max;
     auto child = Process::start(loop_, std::move(process));

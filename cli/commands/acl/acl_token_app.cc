@@ -214,7 +214,9 @@ void print_app_token(const Invocation& call, const api::JsonValue& policy,
   (path ? call.out : call.err) << fmt::format(
       "Token {} of {} is {}.\n{}\n", printable(acl_text(token, "AccessorID")), name,
       is_changed ? "ready" : "unchanged", app_permissions(name, acl_text(policy, "Rules")));
-  call.out << (path ? "Run the application with CONSUL_HTTP_TOKEN_FILE=" + *path
+  call.out << (path ? fmt::format("Run the application with CONCLAVE_HTTP_TOKEN_FILE={0}\n"
+                                  "A program written for Consul needs CONSUL_HTTP_TOKEN_FILE={0}",
+                                  *path)
                     : acl_text(token, "SecretID"))
            << "\n";
 }

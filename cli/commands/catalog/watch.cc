@@ -68,7 +68,8 @@ class WatchRun {
     }
     ProcessOptions process;
     process.argv = argv_;
-    process.environment = {"CONSUL_INDEX=" + std::to_string(index)};
+    process.environment = {"CONCLAVE_INDEX=" + std::to_string(index),
+                           "CONSUL_INDEX=" + std::to_string(index)};
     process.input = json + "\n";
     process.capture_output = false;
     auto child = Process::start(loop_, std::move(process));
@@ -136,7 +137,7 @@ const DeclaredCommand watch_command({
     .synopsis = "-type=TYPE [flags] [COMMAND...]",
     .help = R"(
   Without a command, prints the watched data once as JSON. With a command, runs it now and after
-  each change, with the JSON on standard input and the index in CONSUL_INDEX, until the command
+  each change, with the JSON on standard input and the index in CONCLAVE_INDEX, until the command
   fails or this program is stopped. Changes that happen while the command runs are combined into
   one more run. If the agent cannot be reached, it keeps trying.
 

@@ -89,7 +89,7 @@ Result<XdsBootstrap> read_xds_bootstrap(const Invocation& call) {
   bootstrap.zone = flags.text("zone");
   if (flags.is_on("include-token")) {
     if (client.token.empty())
-      return refuse("-include-token needs a token: use -token-file, -token or CONSUL_HTTP_TOKEN");
+      return refuse("-include-token needs a token: use -token-file, -token or CONCLAVE_HTTP_TOKEN");
     bootstrap.token = client.token;
   } else if (flags.value("token") || flags.value("token-file")) {
     return refuse("the file would contain the token: add -include-token to print it");
@@ -218,16 +218,16 @@ const DeclaredCommand xds_bootstrap_command({
           .if_invalid = "Unknown client: {value}; use grpc or envoy"},
          {"grpc-addr", false,
           "host:port, unix:///path, or https://host:port for TLS [127.0.0.1:8502], or "
-          "CONSUL_GRPC_ADDR"},
+          "CONCLAVE_GRPC_ADDR"},
          {"zone", false, "the client's zone, whose instances it will prefer"},
          {"node-id", false, "the client's name in the agent's log [the host name]"},
          {"include-token", true, "put the token into the file"},
-         {"token", false, "the client's token, or CONSUL_HTTP_TOKEN"},
-         {"token-file", false, "file with the token, or CONSUL_HTTP_TOKEN_FILE"},
+         {"token", false, "the client's token, or CONCLAVE_HTTP_TOKEN"},
+         {"token-file", false, "file with the token, or CONCLAVE_HTTP_TOKEN_FILE"},
          {"ca-file", false,
-          "PEM file with the CA certificates to trust, or CONSUL_GRPC_CACERT or CONSUL_CACERT"},
-         {"client-cert", false, "PEM file with the client certificate, or CONSUL_CLIENT_CERT"},
-         {"client-key", false, "PEM file with the client's private key, or CONSUL_CLIENT_KEY"},
+          "PEM file with the CA certificates to trust, or CONCLAVE_GRPC_CACERT or CONCLAVE_CACERT"},
+         {"client-cert", false, "PEM file with the client certificate, or CONCLAVE_CLIENT_CERT"},
+         {"client-key", false, "PEM file with the client's private key, or CONCLAVE_CLIENT_KEY"},
          {"tls-server-name", false, "Envoy: server name to expect in the certificate"}},
     .needs_client = false,
     .run = run_xds_bootstrap,

@@ -67,10 +67,11 @@ void TokenSink::take(const std::string& secret) {
     }
     terminal.err << printable(written.error().message) << "\n";
   }
+  // Scripts find the secret by the variable's name.
   terminal.out
       << "\n     Management token (all permissions). Store it safely; it is shown only once:\n\n"
-         "         export CONSUL_HTTP_TOKEN="
-      << secret << "\n\n";
+         "         export "
+      << (terminal.shows_own_name() ? "CONCLAVE" : "CONSUL") << "_HTTP_TOKEN=" << secret << "\n\n";
 }
 
 /// The management token that `cluster secure` and `cluster open` create if the cluster has none.
@@ -93,8 +94,8 @@ Result<AgentClient> bootstrap_acls(const AgentClient& client, TokenSink& sink) {
   if (std::string saved = sink.saved_secret(); !saved.empty())
     return client.with_token(std::move(saved));
   return fail(ErrorCode::denied,
-              "ACLs are already bootstrapped: set CONSUL_HTTP_TOKEN to the management token, or to "
-              "another token that may manage ACLs");
+              "ACLs are already bootstrapped: set CONCLAVE_HTTP_TOKEN to the management token, or "
+              "to another token that may manage ACLs");
 }
 
 /// The name under which a ZooKeeper client can be given a token.

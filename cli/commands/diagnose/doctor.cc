@@ -196,7 +196,7 @@ api::Problem cluster_not_checked(const Error& error) {
   if (error.code == ErrorCode::denied) {
     return because("the token is unknown, or lacks permission. " +
                        api::token_advice(api::read_only_token_command),
-                   "export CONSUL_HTTP_TOKEN=SECRET");
+                   "export CONCLAVE_HTTP_TOKEN=SECRET");
   }
   if (error.code == ErrorCode::not_found) {
     return because("its server runs a release before 0.4.0. Use the `doctor` of that release.",

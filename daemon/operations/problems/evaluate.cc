@@ -92,7 +92,7 @@ std::string command_pattern(const Rule& rule, const Case& about) {
 }
 
 /// Servers of all releases give this command to a lack of permission, and to no other problem.
-constexpr std::string_view set_token_command = "export CONSUL_HTTP_TOKEN=SECRET";
+constexpr std::string_view set_token_command = "export CONCLAVE_HTTP_TOKEN=SECRET";
 
 api::Problem problem_without_object(const Rule& rule) {
   const bool is_critical = rule.severity == Severity::critical;

@@ -22,7 +22,7 @@ def blocks(page: str, language: str) -> list[str]:
 
 def as_script(text: str) -> str:
     """Turns a unit or a crontab into a script, which has only the token that they set."""
-    variables = re.findall(r"(?m)^(?:Environment=)?(CONSUL_\w+=.*)", text)
+    variables = re.findall(r"(?m)^(?:Environment=)?(CONCLAVE_\w+=.*)", text)
     (command,) = re.findall(r"(?m)^(?:ExecStart=|(?:[\d*]+ +){5})(.*)", text)
     return " ".join(["exec env -u CONSUL_HTTP_TOKEN_FILE", *variables, command])
 

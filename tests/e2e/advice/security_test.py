@@ -23,7 +23,7 @@ class Security(AdviceCase):
             self.site.token = token
             self.find("not_checked", says="token")
             line = self.command_of("not_checked", SECRET=secret)
-            self.site.token = self.shell(f"{line}; printenv CONSUL_HTTP_TOKEN").strip()
+            self.site.token = self.shell(f"{line}; printenv CONCLAVE_HTTP_TOKEN").strip()
             self.ends("not_checked")
 
         self.shell("conclave cluster rotate-ca -pause")

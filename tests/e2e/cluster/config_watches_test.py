@@ -52,6 +52,7 @@ class ConfigWatches(unittest.TestCase):
 
     def appends_to(self, name):
         return ["/bin/sh", "-c", f"cat >> {self.path(name)}; "
+                                 "test $CONCLAVE_INDEX = $CONSUL_INDEX && "
                                  f"echo $CONSUL_INDEX >> {self.path(name)}.index"]
 
     def test_a_program_runs_at_the_start_and_at_each_change(self):

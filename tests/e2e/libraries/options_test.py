@@ -65,6 +65,8 @@ class Options(unittest.TestCase):
         file.write_text(f"\ufeff{self.token}\r\n", encoding="utf-8")
         self.expect("done", CONSUL_HTTP_TOKEN_FILE=file, CONSUL_HTTP_TOKEN=UNKNOWN_SECRET)
         self.expect("done", CONCLAVE_HTTP_TOKEN=self.token, CONSUL_HTTP_TOKEN=UNKNOWN_SECRET)
+        self.expect("done", CONCLAVE_HTTP_TOKEN="", CONSUL_HTTP_TOKEN=self.token)
+        self.expect("done", CONCLAVE_HTTP_TOKEN=UNKNOWN_SECRET, CONSUL_HTTP_TOKEN_FILE=file)
 
     def test_a_holder_follows_its_token_file(self) -> None:
         file, log = self.folder / "rotated", self.folder / "log"
@@ -141,8 +143,9 @@ class Options(unittest.TestCase):
             ("must not end in /renew", {"name": "shop/renew"}),
             ("bad address", {"addresses": [f"ftp://{self.server.address}"]}),
             ("bad address", {"addresses": ["127.0.0.1:70000"]}),
-            ("CONSUL_HTTP_AUTH", {"addresses": [f"me:{self.token}@{self.server.address}"]}),
-            ("use true or false", {"CONSUL_HTTP_SSL": "ture"}),
+            ("CONCLAVE_HTTP_AUTH", {"addresses": [f"me:{self.token}@{self.server.address}"]}),
+            ('CONSUL_HTTP_SSL is "ture"; use true or false', {"CONSUL_HTTP_SSL": "ture"}),
+            ("CONCLAVE_HTTP_SSL is", {"CONCLAVE_HTTP_SSL": "ture", "CONSUL_HTTP_SSL": "no"}),
             ("one line", {"token": f"{self.token}\nsecond"}),
         ):
             with self.subTest(settings):

@@ -25,7 +25,8 @@ import times
 from node_process import FAULT_MARK, SANITIZER_WORDS
 
 FETCH_TIMEOUT_S = 1200
-CLIENT_SETTING = re.compile(r"CONSUL_|ETCDCTL_|CONCLAVE_(HTTP_|CA(CERT|PATH)|CLIENT_(CERT|KEY))")
+CLIENT_SETTING = re.compile(
+    r"CONSUL_|ETCDCTL_|CONCLAVE_(HTTP_|GRPC_|TLS_|CA(CERT|PATH)|CLIENT_(CERT|KEY))")
 NO_CASES = re.compile(r"^(Ran 0 tests in|\[=+\] 0 tests from 0 test suites ran)", re.MULTILINE)
 
 

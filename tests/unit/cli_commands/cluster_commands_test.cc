@@ -126,7 +126,7 @@ TEST_F(ClusterShell, secure_stops_before_enforcement_and_resumes_later) {
   EXPECT_TRUE(out().contains("All requests are still allowed."));
   // The token printed by the first run is required now.
   EXPECT_EQ(run({"secure", "-yes"}), 1);
-  EXPECT_TRUE(err().contains("set CONSUL_HTTP_TOKEN")) << err();
+  EXPECT_TRUE(err().contains("set CONCLAVE_HTTP_TOKEN")) << err();
   token_ = secret;
   EXPECT_EQ(run({"secure", "-yes", "-hide-services"}), 0);
   EXPECT_EQ(asked_, (std::vector<std::string>{"/v1/acl/bootstrap",
@@ -196,7 +196,7 @@ TEST_F(ClusterShell, open_reverses_the_steps) {
   step_ = SecurityStep::closed;
   is_bootstrapped_ = true;
   EXPECT_EQ(run({"open", "-yes"}), 1);
-  EXPECT_TRUE(err().contains("set CONSUL_HTTP_TOKEN")) << err();
+  EXPECT_TRUE(err().contains("set CONCLAVE_HTTP_TOKEN")) << err();
   token_ = secret;
   EXPECT_EQ(run({"open", "-until", "known", "-yes"}), 0);
   EXPECT_EQ(asked_, (std::vector<std::string>{"/v1/acl/bootstrap", "known"}));

@@ -81,9 +81,9 @@ def lock(name: str, *, wait: float | None = None, ttl: float = 20,
 
     wait:       Seconds to wait for the lock. None is no limit, and 0 takes only a free lock.
     ttl:        Seconds after which the servers free the lock of a silent holder; at least 1.
-    addresses:  Agents or servers of one cluster, tried in turn. Default: CONSUL_HTTP_ADDR.
-    token:      The ACL token. Default: CONSUL_HTTP_TOKEN_FILE, then CONSUL_HTTP_TOKEN.
-    ca_file:    The CA certificates for https:// addresses. Default: CONSUL_CACERT.
+    addresses:  Agents or servers of one cluster, tried in turn. Default: CONCLAVE_HTTP_ADDR.
+    token:      The ACL token. Default: CONCLAVE_HTTP_TOKEN_FILE, then CONCLAVE_HTTP_TOKEN.
+    ca_file:    The CA certificates for https:// addresses. Default: CONCLAVE_CACERT.
     on_overrun: Called on another thread if the block still runs when a lost lock is about to
                 expire. Pass exit_process for work that neither checks nor fences.
 
@@ -460,8 +460,12 @@ def _connect(address: urllib.parse.SplitResult, timeout: float) -> socket.socket
 # The variables mean the same as for the `conclave` command.
 
 
+def _variable_in_force(name: str) -> str:
+    return f"CONCLAVE_{name}" if os.environ.get(f"CONCLAVE_{name}") else f"CONSUL_{name}"
+
+
 def _variable(name: str) -> str:
-    return os.environ.get(f"CONCLAVE_{name}") or os.environ.get(f"CONSUL_{name}") or ""
+    return os.environ.get(_variable_in_force(name), "")
 
 
 def _switch(name: str, default: bool) -> bool:
@@ -470,12 +474,12 @@ def _switch(name: str, default: bool) -> bool:
         return True
     if word in ("0", "f", "false", "no", "off"):
         return False
-    raise ValueError(f'CONSUL_{name} is "{word}"; use true or false')
+    raise ValueError(f'{_variable_in_force(name)} is "{word}"; use true or false')
 
 
 def _parse_address(text: str) -> urllib.parse.SplitResult:
     if "@" in text and not text.startswith("unix:"):
-        raise ValueError("an address cannot contain a password; use CONSUL_HTTP_AUTH")
+        raise ValueError("an address cannot contain a password; use CONCLAVE_HTTP_AUTH")
     scheme, _, rest = text.strip().rpartition("://")
     if scheme.lower() in ("", "http", "tcp"):
         scheme = "https" if _switch("HTTP_SSL", False) else "http"

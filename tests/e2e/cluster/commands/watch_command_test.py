@@ -68,7 +68,8 @@ class WatchCommand(unittest.TestCase):
     def test_a_command_runs_now_and_at_each_change(self):
         seen, indexes = self.path("seen"), self.path("indexes")
         process = self.begin("-type=key", "-key=k",
-                             f"cat >> {seen}; echo $CONSUL_INDEX >> {indexes}")
+                             f"cat >> {seen}; test $CONCLAVE_INDEX = $CONSUL_INDEX && "
+                             f"echo $CONSUL_INDEX >> {indexes}")
         eventually(lambda: len(self.lines(indexes)) == 1)
         self.assertEqual(self.lines(seen), ["null"])
         self.server.put("/v1/kv/k", "1")
