@@ -10,6 +10,7 @@
 #include "api/codec/writer.h"
 #include "api/http/url.h"
 #include "api/model/agent_member.h"
+#include "api/query/host_only.h"
 #include "base/core/assert.h"
 #include "base/core/backoff.h"
 #include "base/core/printable.h"
@@ -151,7 +152,7 @@ Task<void> Registration::keep_confirming() {
         note_failure("update", found.error());
       } else if (*found) {
         listing_ = Listing::listed;
-        was_listed_ = true;
+        if (!std::exchange(was_listed_, true)) loop_.spawn("address", warn_of_host_only_address());
         const std::string news = std::exchange(announcement_, {});
         if (!news.empty() && !reporter_.is_failing()) reporter_.say(LogLevel::info, news);
         reporter_.succeeded(news.empty() ? "The registration is up to date again." : news);
@@ -298,14 +299,37 @@ Task<Result<std::string>> Registration::address_for_agent() {
   co_return source.is_loopback ? "" : source.ip;
 }
 
-/// The agent's address says nothing if it is on loopback: it may be a proxy's.
-Task<Result<std::string>> Registration::address_for_cluster() {
+Task<Result<std::vector<std::string>>> Registration::member_addresses() {
   CONCLAVE_CO_TRY_ASSIGN(const Found found,
                          co_await agent_.get("/v1/agent/members", {}, request_limit_));
   CONCLAVE_CO_TRY_ASSIGN(const auto members,
                          decode_answer<std::vector<api::AgentMember>>(found.body));
-  for (const api::AgentMember& member : members) {
-    const auto source = co_await source_address(&loop_, member.address, request_limit_);
+  std::vector<std::string> addresses;
+  addresses.reserve(members.size());
+  for (const api::AgentMember& member : members) addresses.push_back(member.address);
+  co_return addresses;
+}
+
+Task<void> Registration::warn_of_host_only_address() {
+  const std::string_view network = api::per_host_network(address_);
+  if (network.empty() || api::is_declared_reachable(service_.meta)) co_return;
+  // Kubernetes routes the address of every pod, whatever its range.
+  if (network != api::loopback_network && terminal_.environment("KUBERNETES_SERVICE_HOST"))
+    co_return;
+  const auto members = co_await member_addresses();
+  if (!members || !api::is_host_only(network, *members)) co_return;
+  reporter_.say(LogLevel::warn,
+                fmt::format("{} is on {}, which other hosts usually cannot reach. Set -address to "
+                            "the host's address, and publish a container's port. If clients do "
+                            "reach it, add -meta {}=true.",
+                            address_, network, api::reachable_meta));
+}
+
+/// The agent's address says nothing if it is on loopback: it may be a proxy's.
+Task<Result<std::string>> Registration::address_for_cluster() {
+  CONCLAVE_CO_TRY_ASSIGN(const auto members, co_await member_addresses());
+  for (const std::string& member : members) {
+    const auto source = co_await source_address(&loop_, member, request_limit_);
     if (source) co_return source->ip;
   }
   co_return refuse("no member of the cluster is visible and reachable, so set -address");

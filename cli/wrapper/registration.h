@@ -90,6 +90,8 @@ class Registration {
   Task<Result<void>> send_registration(bool replaces_checks);
   Task<Result<std::string>> address_for_agent();
   Task<Result<std::string>> address_for_cluster();
+  Task<Result<std::vector<std::string>>> member_addresses();
+  Task<void> warn_of_host_only_address();
   Task<void> keep_withdrawing();
   Task<Result<bool>> try_to_withdraw();
   Task<void> keep_removing();

@@ -179,6 +179,7 @@ StateFacts scan_state(const ReadRows& stored, Nanos now) {
   scan_health(rows, facts);
   facts.shared_ids = find_shared_ids(rows, now);
   facts.split_ids = find_split_ids(rows);
+  facts.host_only = find_host_only_instances(rows);
   scan_jobs(rows, now, facts);
   scan_queues_and_locks(rows, facts);
   for (const LockKind kind : lock_kinds) {

@@ -73,6 +73,13 @@ struct SplitId {
   bool is_chosen = false;                   ///< Only release 0.5.0 splits such an ID.
 };
 
+/// An instance whose address only its own host can reach (api/query/host_only.h).
+struct HostOnlyInstance {
+  std::string service;
+  std::string node;
+  std::string address;
+};
+
 struct StateFacts {
   std::uint64_t feature_level = 0;  ///< 0 = the state was not scanned.
   std::uint64_t agents = 0;
@@ -88,6 +95,7 @@ struct StateFacts {
   JobOwners job_owners = {};
   std::vector<SharedId> shared_ids = {};
   std::vector<SplitId> split_ids = {};
+  std::vector<HostOnlyInstance> host_only = {};  ///< At most one for each service.
   std::vector<QueueFacts> queues = {};
   std::vector<LockFacts> locks = {};       ///< Those with waiters.
   std::vector<std::string> withheld = {};  ///< The kinds of locks in a grace period.
@@ -97,5 +105,6 @@ struct StateFacts {
 StateFacts scan_state(const ReadRows& stored, Nanos now);
 std::vector<SharedId> find_shared_ids(const ReadRows& rows, Nanos now);
 std::vector<SplitId> find_split_ids(const ReadRows& rows);
+std::vector<HostOnlyInstance> find_host_only_instances(const ReadRows& rows);
 
 }  // namespace conclave::daemon::problems

@@ -267,6 +267,11 @@ problems:
       when: >-
         A server of an earlier release has listed an ID once for each host that registered it,
         although it is [no default ID](../use/register.md#replicas-that-share-an-id).
+    address_host_only:
+      when: >-
+        The cluster has several hosts, and an instance has a loopback address or one of a
+        [container's bridge network](../use/containers.md#what-can-go-wrong). A range counts as
+        routed if a member is in it, or if several nodes each use their own /24 of it.
     job_failed:
       when: >-
         The latest run of a `once` job failed, or lost its lock. Only `-retry` runs it again in that

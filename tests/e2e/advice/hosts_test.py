@@ -1,4 +1,4 @@
-"""The advice about a host that has lost its address, or has been cloned."""
+"""The advice about a host that has lost its address, has been cloned, or runs containers."""
 
 import pathlib
 import shutil
@@ -34,6 +34,16 @@ class Hosts(AdviceCase):
         shutil.rmtree(clone.data_dir)
         clone.start()
         self.follow("node_copied", shows=r"clone +127.0.0.12:\d+ +alive")
+
+    @follows("address_host_only")
+    def test_a_container_registers_its_own_address(self) -> None:
+        self.start()
+        self.site.add_agent("host", {"advertise_addr": "192.0.2.1"}).start()
+        register = "conclave services register -name=web -port=80 -address="
+        self.shell(register + "172.17.0.2")
+        self.follow("address_host_only", shows="172.17.0.2")
+        self.shell(register + "192.0.2.1")
+        self.ends("address_host_only")
 
 
 if __name__ == "__main__":

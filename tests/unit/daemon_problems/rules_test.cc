@@ -243,6 +243,8 @@ const Cause causes[] = {
      "share the ID w: b has replaced a"},
     {"instance_id_split", "db",
      [](Facts& f) { f.state.split_ids = {{"db", "p", {"a", "b"}, true}}; }, "is listed at a, b."},
+    {"address_host_only", "web", [](Facts& f) { f.state.host_only = {{"web", "n", "10.88.0.2"}}; },
+     "10.88.0.2, on Podman's bridge network"},
     {"job_failed", "j", [](Facts& f) { f.state.jobs = {{"j", 0, true, "a1", 3}}; },
      "job j on a1 exited with 3."},
     {"job_failed", "j", [](Facts& f) { f.state.jobs = {{"j", 0, true}}; }, "job j lost its lock"},

@@ -43,6 +43,47 @@ TEST_F(StateScan, a_node_without_an_agent_is_reported_whatever_its_liveness_says
   EXPECT_EQ(scan_state(rows, {}).failed_nodes.at(0), "n");
 }
 
+struct AddressCase {
+  std::string name;
+  /// The address of each member, and that of its instance.
+  std::vector<std::pair<std::string, std::string>> hosts;
+  bool is_reported = false;
+  api::StringMap meta = {};
+};
+
+class HostOnly : public Machine, public testing::WithParamInterface<AddressCase> {};
+
+TEST_P(HostOnly, is_reported_unless_the_cluster_suggests_a_route) {
+  for (const auto& [host, address] : GetParam().hosts) {
+    run(MemberUpdate{.member = {.name = host, .address = host, .status = 1}});
+    const api::NodeService web{
+        .id = "web", .service = "web", .address = address, .meta = GetParam().meta};
+    ASSERT_EQ(run(Register{.node = {.node = host, .address = host}, .service = web}).error, "");
+  }
+  EXPECT_EQ(scan_state(rows, {}).host_only.size(), GetParam().is_reported ? 1U : 0U);
+}
+
+std::vector<AddressCase> address_cases() {
+  const std::string a = "10.0.0.1";
+  const std::string b = "10.0.0.2";
+  return {
+      {"docker", {{a, "172.17.0.2"}, {b, ""}}, true},
+      {"compose_on_two_hosts", {{a, "172.18.0.2"}, {b, "172.18.0.3"}}, true},
+      {"podman", {{a, "10.89.1.2"}, {b, b}}, true},
+      {"loopback", {{a, "127.0.0.1"}, {b, "::1"}}, true},
+      {"declared", {{a, "172.17.0.2"}, {b, ""}}, false, {{"conclave-reachable", "true"}}},
+      {"pods", {{a, "10.244.0.2"}, {b, "172.20.0.2"}}},
+      {"pods_in_the_range_of_a_bridge", {{a, "10.88.0.2"}, {b, "10.88.1.2"}}},
+      {"member_in_the_range", {{a, "172.18.0.9"}, {"172.18.0.2", ""}}},
+      {"single_node", {{a, "172.17.0.2"}}},
+      {"cluster_on_loopback", {{"127.0.0.1", "172.17.0.2"}, {"127.0.0.2", "127.0.0.1"}}},
+      {"similar_text", {{a, "172.170.0.2"}, {b, "10.88.example.com"}}},
+  };
+}
+
+INSTANTIATE_TEST_SUITE_P(Addresses, HostOnly, testing::ValuesIn(address_cases()),
+                         [](const auto& one) { return one.param.name; });
+
 TEST_F(StateScan, never_calls_get_which_would_end_the_server_at_a_damaged_row) {
   struct OnlyScans final : ReadRows {
     explicit OnlyScans(const ReadRows& all) : rows(all) {}

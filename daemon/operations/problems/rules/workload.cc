@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "api/query/host_only.h"
 #include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "daemon/operations/problems/rules/rule.h"
@@ -127,6 +128,14 @@ Cases instance_id_split(const Facts& facts) {
   return cases;
 }
 
+Cases address_host_only(const Facts& facts) {
+  Cases cases;
+  for (const HostOnlyInstance& one : facts.state.host_only) {
+    cases.push_back({one.service, {one.address, std::string(api::per_host_network(one.address))}});
+  }
+  return cases;
+}
+
 Cases job_failed(const Facts& facts) {
   Cases cases;
   for (const FailingOnceJob& job : facts.state.jobs) {
@@ -224,6 +233,11 @@ constexpr Rule workload_table[] = {
      "them all.",
      "Register it again with the right address. If these are replicas, give each its own ID.",
      "conclave why {0}", Audience::readers},
+    {"address_host_only", Severity::warning, Kind::service, address_host_only,
+     "An instance of {0} has the address {1}, on {2}, which other hosts usually cannot reach.",
+     "Register it with its host's address (-address), and publish a container's port. If its "
+     "clients do reach it, give it the metadata conclave-reachable=true.",
+     "conclave services list {0}", Audience::readers},
     {"job_failed", Severity::warning, Kind::job, job_failed, "The latest run of job {0}{1} {2}.",
      "Fix the cause, and run the job with its usual flags and -retry. If it is no longer needed, "
      "run `conclave once -forget {word}`.",

@@ -1,0 +1,28 @@
+#pragma once
+
+/// Recognises an instance's address that only its own host can reach. `conclave run` and `doctor`
+/// share this rule. No node can know the routes of all clients, so the rule only leads to warnings.
+
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "api/model/catalog.h"
+
+namespace conclave::api {
+
+/// With the value "true" in an instance's metadata, its clients are known to reach its address.
+inline constexpr const char* reachable_meta = "conclave-reachable";
+inline constexpr std::string_view loopback_network = "loopback";
+
+/// Names the network of `address` if every host has its own copy of that network: loopback, and the
+/// first bridge networks of Docker and Podman. Returns "" for any other address.
+std::string_view per_host_network(std::string_view address);
+
+bool is_declared_reachable(const StringMap& service_meta);
+
+/// Whether such a network ends at each host of a cluster whose members have these addresses. It
+/// does not if a member is in it, or if no member can be reached from another host anyway.
+bool is_host_only(std::string_view network, std::span<const std::string> member_addresses);
+
+}  // namespace conclave::api
