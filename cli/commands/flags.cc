@@ -28,6 +28,12 @@ constexpr std::pair<std::string_view, std::string_view> flock_flags[] = {
     {"w", "timeout"},        {"w", "wait"},   {"wait", "timeout"},        {"nb", "no-wait"},
     {"nonblock", "no-wait"}, {"s", "shared"}, {"E", "conflict-exit-code"}};
 
+/// Flags that delete data or skip a safeguard. A user may follow a hint without reading the help,
+/// so these are suggested only if a single letter is wrong: -format is no misspelling of -forget.
+constexpr std::string_view destructive_flags[] = {
+    "abort",    "allow-mass-deletion", "delete-backups", "force",  "forget",
+    "no-merge", "overwrite",           "prune",          "remove", "rotate"};
+
 std::string flag_hint(std::span<const FlagSpec> specs, std::string_view name) {
   for (const auto& [theirs, ours] : flock_flags) {
     if (name == theirs && find_spec(specs, ours) != nullptr) {
@@ -37,6 +43,9 @@ std::string flag_hint(std::span<const FlagSpec> specs, std::string_view name) {
   // Every letter is one edit away from every other, so it is no basis for a guess.
   std::vector<std::string_view> known;
   for (const FlagSpec& spec : specs) {
+    const bool is_destructive =
+        std::ranges::count(destructive_flags, std::string_view(spec.name)) > 0;
+    if (is_destructive && edit_distance(name, spec.name) > 1) continue;
     if (name.size() > 1 && spec.name.size() > 1) known.emplace_back(spec.name);
   }
   return did_you_mean(name, known, "-");
