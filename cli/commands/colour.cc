@@ -7,7 +7,7 @@
 namespace conclave::cli {
 
 bool wants_colour(const Terminal& terminal) {
-  return terminal.is_screen && terminal.environment("NO_COLOR").value_or("").empty() &&
+  return terminal.shows_own_name() && terminal.environment("NO_COLOR").value_or("").empty() &&
          terminal.environment("TERM") != "dumb";
 }
 

@@ -14,6 +14,7 @@ namespace conclave::cli {
 enum class Colour : std::uint8_t { none = 0, bold = 1, red = 31, green = 32, yellow = 33 };
 
 /// True if standard output is a terminal, unless TERM is "dumb" or NO_COLOR is set and not empty.
+/// Under the name `consul`, there is no colour.
 bool wants_colour(const Terminal& terminal);
 
 std::string in_colour(Colour colour, std::string_view text);

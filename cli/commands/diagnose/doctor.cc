@@ -28,6 +28,7 @@
 #include "base/run/clock.h"
 #include "base/run/file.h"
 #include "cli/commands/cluster/datacenters.h"
+#include "cli/commands/colour.h"
 #include "cli/commands/command.h"
 #include "cli/commands/diagnose/host_rules.h"
 
@@ -283,28 +284,34 @@ std::string report_as_json(const api::ProblemReport& report) {
   return api::indent_json(api::to_json(findings));
 }
 
-std::string report_as_text(const api::ProblemReport& report) {
+std::string report_as_text(const api::ProblemReport& report, bool has_colour) {
+  const auto line = [&](Colour colour, std::string_view words) {
+    return in_colour(has_colour ? colour : Colour::none, printable(words)) + "\n";
+  };
   std::string text;
   if (report.problems.empty() && report.servers == 0) {
-    text = "No problems found on this agent.\n";
+    text = line(Colour::green, "No problems found on this agent.");
   } else if (report.problems.empty()) {
-    text = fmt::format("No problems found: {} ({} may fail), {}, {}.\n",
-                       counted(report.servers, "server"), report.failure_tolerance,
-                       counted(report.agents, "agent"), counted(report.services, "service"));
+    text = line(Colour::green,
+                fmt::format("No problems found: {} ({} may fail), {}, {}.",
+                            counted(report.servers, "server"), report.failure_tolerance,
+                            counted(report.agents, "agent"), counted(report.services, "service")));
   }
   std::map<std::string_view, std::size_t> seen;
   for (const api::Problem& problem : report.problems) {
     const char mark = problem.is_critical() ? '!' : '-';
+    const Colour colour = problem.is_critical() ? Colour::red : Colour::yellow;
     const std::size_t before = seen[problem.name]++;
     if (before < shown_per_rule_max || problem.object.empty()) {
-      text += fmt::format("{} {}\n    {}\n", mark, printable(problem.text()),
-                          printable(problem.command));
+      text += line(colour, fmt::format("{} {}", mark, problem.text()));
+      text += "    " + line(Colour::bold, problem.command);
     } else if (before == shown_per_rule_max) {
       const auto all = std::ranges::count_if(report.problems, [&](const api::Problem& other) {
         return other.name == problem.name && !other.object.empty();
       });
-      text += fmt::format("{} And {} more like that ({}).\n    conclave doctor -format=json\n",
-                          mark, all - std::ptrdiff_t{shown_per_rule_max}, printable(problem.name));
+      text += line(colour, fmt::format("{} And {} more like that ({}).", mark,
+                                       all - std::ptrdiff_t{shown_per_rule_max}, problem.name));
+      text += "    " + line(Colour::bold, "conclave doctor -format=json");
     }
   }
   for (const std::string& note : report.notes) text += printable(note) + "\n";
@@ -322,7 +329,8 @@ Result<int> run_doctor(const Invocation& call) {
   }
   // The host's problems say why the agent is down, so they come first.
   if (is_agent_down) std::ranges::rotate(report.problems, report.problems.begin() + 1);
-  call.out << (call.wants_json() ? report_as_json(report) : report_as_text(report));
+  call.out << (call.wants_json() ? report_as_json(report)
+                                 : report_as_text(report, wants_colour(call.terminal)));
   return report.problems.empty() ? exit_ok : exit_nothing_matched;
 }
 
