@@ -2,10 +2,15 @@
 
 #include <algorithm>
 #include <chrono>
+#include <string>
 #include <tuple>
+#include <utility>
+#include <vector>
 
+#include "api/codec/writer.h"
 #include "api/model/agent_member.h"
 #include "api/model/operator.h"
+#include "api/model/security_report.h"
 #include "base/core/host_port.h"
 #include "base/core/printable.h"
 #include "cli/commands/columns.h"
@@ -53,14 +58,85 @@ std::vector<std::string> detailed_row(const AgentMember& member) {
   return {member.name, address_text(member), std::string(status_text(member)), tags};
 }
 
+/// A member in the output of -format=json.
+struct ListedMember {
+  std::string node;
+  std::string address;
+  std::int64_t port = 0;
+  std::string status;
+  std::string type;
+  std::string datacenter;
+  std::string release;  ///< "" = unknown.
+  api::StringMap tags;
+
+  static constexpr auto fields() {
+    using api::field;
+    using M = ListedMember;
+    return api::FieldTable{field(0, "Node", &M::node),       field(0, "Address", &M::address),
+                           field(0, "Port", &M::port),       field(0, "Status", &M::status),
+                           field(0, "Type", &M::type),       field(0, "Datacenter", &M::datacenter),
+                           field(0, "Release", &M::release), field(0, "Tags", &M::tags)};
+  }
+};
+
 /// For requests that only add to the table of members.
 constexpr Nanos extra_max = std::chrono::seconds(2);
+/// Longer than the three seconds that the leader waits for a server whose host is down.
+constexpr Nanos releases_max = std::chrono::seconds(4);
+
+/// Returns the releases by node ID. The tag "build" has only the version of Consul's API.
+Result<api::StringMap> read_releases(const AgentClient& client,
+                                     const Result<api::RaftConfiguration>& raft) {
+  // The request would wait for an election, and `members` is needed most during an outage.
+  if (raft && std::ranges::none_of(raft->servers, &api::RaftServer::leader))
+    return refuse("there is no leader");
+  if (!raft && !is_rejection(raft.error())) return refuse("the servers do not answer");
+  const auto report =
+      client.with_timeout(releases_max).get<api::SecurityReport>("/v1/operator/security");
+  if (!report && lacks_permission(report.error()))
+    return refuse("they need a token with operator:read, or root on a server");
+  if (!report) return std::unexpected(report.error());
+  api::StringMap releases;
+  for (const api::NodeSecurityReport& node : report->nodes) releases[node.id] = node.version;
+  return releases;
+}
+
+/// The release is the last column, because scripts find Consul's columns by their position.
+void print_members(const Invocation& call, const std::vector<AgentMember>& members,
+                   const Result<api::RaftConfiguration>& raft) {
+  const bool detailed = call.flags.is_on("detailed");
+  const bool shows_release = call.wants_json() || (!detailed && !call.terminal.is_consul);
+  Result<api::StringMap> releases;
+  if (shows_release) releases = read_releases(call.client(), raft);
+  TableRows rows;
+  rows.push_back(detailed ? std::vector<std::string>{"Node", "Address", "Status", "Tags"}
+                          : std::vector<std::string>{"Node", "Address", "Status", "Type", "Build",
+                                                     "Protocol", "DC", "Partition", "Segment"});
+  if (shows_release) rows.back().emplace_back("Release");
+  std::vector<ListedMember> listed;
+  for (const AgentMember& member : members) {
+    listed.push_back({.node = member.name,
+                      .address = member.address,
+                      .port = member.port,
+                      .status = std::string(status_text(member)),
+                      .type = is_server(member) ? "server" : "client",
+                      .datacenter = tag(member, "dc"),
+                      .release = releases ? (*releases)[tag(member, "id")] : "",
+                      .tags = member.tags});
+    rows.push_back(detailed ? detailed_row(member) : standard_row(member));
+    if (shows_release) rows.back().push_back(text_cell(listed.back().release));
+  }
+  print_list(call, api::to_json(listed), std::move(rows));
+  // Scripts that read the table expect nothing on standard error.
+  if (!releases && (call.terminal.is_screen || call.wants_json())) {
+    call.err << "Note: releases are not shown: " << printable(releases.error().message) << "\n";
+  }
+}
 
 /// Only the leader knows the progress; it is asked only if there is a server without a vote.
-void show_joining_servers(Terminal& terminal, const AgentClient& client) {
-  const auto raft = client.get<api::RaftConfiguration>(
-      "/v1/operator/raft/configuration", {{.name = "stale", .value = "", .bare = true}});
-  if (!raft || std::ranges::all_of(raft->servers, &api::RaftServer::voter)) return;
+void show_joining_servers(Terminal& terminal, const AgentClient& client,
+                          const api::RaftConfiguration& raft) {
+  if (std::ranges::all_of(raft.servers, &api::RaftServer::voter)) return;
   const auto state = client.get<api::AutopilotState>("/v1/operator/autopilot/state");
   if (!state) return;
   for (const auto& [id, server] : state->servers) {
@@ -83,20 +159,18 @@ Result<int> run_members(const Invocation& call) {
   std::erase_if(*members, [&](const AgentMember& member) {
     return !RE2::PartialMatch(std::string(status_text(member)), status);
   });
-  if (members->empty()) return exit_nothing_matched;
+  if (members->empty()) {
+    print_list(call, "[]", {});
+    return exit_nothing_matched;
+  }
   std::ranges::sort(*members, [](const AgentMember& a, const AgentMember& b) {
     return std::tuple(!is_server(a), a.name) < std::tuple(!is_server(b), b.name);
   });
-  const bool detailed = call.flags.is_on("detailed");
-  std::vector<std::vector<std::string>> rows;
-  rows.push_back(detailed ? std::vector<std::string>{"Node", "Address", "Status", "Tags"}
-                          : std::vector<std::string>{"Node", "Address", "Status", "Type", "Build",
-                                                     "Protocol", "DC", "Partition", "Segment"});
-  for (const AgentMember& member : *members) {
-    rows.push_back(detailed ? detailed_row(member) : standard_row(member));
-  }
-  call.out << align_columns(rows);
-  show_joining_servers(call.terminal, call.client().with_timeout(extra_max));
+  const AgentClient client = call.client().with_timeout(extra_max);
+  const auto raft = client.get<api::RaftConfiguration>(
+      "/v1/operator/raft/configuration", {{.name = "stale", .value = "", .bare = true}});
+  print_members(call, *members, raft);
+  if (raft) show_joining_servers(call.terminal, client, *raft);
   return exit_ok;
 }
 
@@ -108,13 +182,18 @@ const DeclaredCommand members_command({
   left or failed. The progress of servers that are still receiving their data goes to standard
   error. Exits with 2 if no member matches.
 
+  Release is the node's release of Conclave, and Build the version of Consul's API. Release needs
+  a leader and operator:read. It is - for nodes that have left, have long been silent, or are in
+  another datacenter. Under the name `consul`, the column is left out.
+
       $ conclave members
       $ conclave members -status='failed|left')",
     .flags = {{"detailed", true, "show all tags"},
               {"status", false, "only members whose status matches this regular expression [.*]"},
               {"filter", false, "only members that match this expression, such as Tags.dc == dc1"},
               {"wan", true, "list the servers of all datacenters"},
-              {"segment", false, "accepted without effect"}},
+              {"segment", false, "accepted without effect"},
+              format_flag()},
     .arguments = any_arguments,
     .run = run_members,
 });

@@ -135,6 +135,7 @@ TEST_F(Shell, members_shows_servers_first_and_exits_2_when_none_matches) {
       "Tags":{"role":"node","dc":"dc1","build":"1.20.0:","vsn":"2"}},
      {"Name":"server-one","Addr":"10.0.0.1","Port":8301,"Status":1,
       "Tags":{"role":"consul","dc":"dc1","build":"1.20.0:abc","vsn":"2"}}])");
+  is_consul_ = true;
   EXPECT_EQ(run({"members"}), 0);
   EXPECT_EQ(out(),
             "Node        Address        Status  Type    Build   Protocol  DC   Partition  Segment\n"

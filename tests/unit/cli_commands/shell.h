@@ -32,6 +32,8 @@ class Shell : public testing::Test {
                         next_answers_.pop_front();
                         return next;
                       }};
+    terminal.is_screen = is_screen_;
+    terminal.is_consul = is_consul_;
     return dispatch(declared_commands(), "conclave", terminal, arguments);
   }
   void answer(int status, std::string body) {
@@ -51,6 +53,8 @@ class Shell : public testing::Test {
   std::string err() const { return err_.str(); }
 
   std::map<std::string, std::string> environment_;
+  bool is_screen_ = false;
+  bool is_consul_ = false;
   Result<api::ClientResponse> answer_ = api::ClientResponse{};
   api::ClientRequest asked_;
   std::vector<std::string> all_asked_;  ///< "PUT http://...", in order.
