@@ -20,7 +20,8 @@ INDEX = ("conclave kv put web/limit 1 >&2;"
 
 # What the application has done before an example that matches.
 BEFORE = {
-    "services deregister|catalog nodes|watch|why web$": "conclave services register -name=web",
+    "services (deregister|list)|catalog nodes|watch|why web$":
+        "conclave services register -name=web",
     "maint .*web-1": "conclave services register -name=web -id=web-1",
     "kv (get|history|export)": "conclave kv put web/limit 1; conclave kv put web/config/a 1",
     "kv purge": "conclave kv put web/password 1; conclave kv put web/secrets/a 1",

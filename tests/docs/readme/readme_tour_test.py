@@ -68,7 +68,7 @@ class ReadmeTourTest(unittest.TestCase):
                 except ProcessLookupError:
                     pass
             self.assertEqual(shell.returncode, 0, output)
-            self.assertIn('"Service": "web"', output)
+            self.assertRegex(output, r"(?m)^web +web +127\.0\.0\.1 +\d+ +test-node +passing")
             self.assertRegex(output, r"(?i)x-conclave-fence: \d+")
             self.assertRegex(output, r"mine, with token \d+")
             self.assertIn("debug=false", output)
