@@ -1,8 +1,11 @@
 #include "cli/commands/columns.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
+#include "api/codec/writer.h"
 #include "base/core/printable.h"
 #include "cli/commands/colour.h"
 #include "cli/commands/command.h"
@@ -35,7 +38,10 @@ std::string align_columns(TableRows rows, TableLayout layout, bool has_colour) {
     const auto& row = rows[n];
     for (std::size_t i = 0; i < row.size(); ++i) {
       text += in_colour(is_coloured ? cell_colour(rows, n, i) : Colour::none, row[i]);
-      if (i + 1 < row.size()) text.append(widths[i] - row[i].size() + layout.gap, ' ');
+      if (i + 1 == row.size()) break;
+      const std::size_t padded =
+          layout.pads_by_characters ? fmt::formatted_size("{:<{}}", row[i], widths[i]) : widths[i];
+      text.append(padded - row[i].size() + layout.gap, ' ');
     }
     text += '\n';
   }
@@ -52,6 +58,13 @@ void print_list(const Invocation& call, std::string_view json, TableRows rows, T
   } else {
     print_table(call.terminal, std::move(rows), layout);
   }
+}
+
+void print_names(const Invocation& call, const std::vector<std::string>& names) {
+  TableRows rows;
+  rows.reserve(names.size());
+  for (const std::string& name : names) rows.push_back({name});
+  print_list(call, api::to_json(names), std::move(rows), {.has_heading = false});
 }
 
 std::string text_cell(std::string text) { return text.empty() ? "-" : std::move(text); }

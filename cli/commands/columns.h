@@ -17,8 +17,9 @@ using TableRows = std::vector<std::vector<std::string>>;
 
 /// Only tables that copy a layout of Consul's tool need other values.
 struct TableLayout {
-  bool has_heading = true;  ///< The first row names the columns.
-  std::size_t gap = 2;      ///< Spaces between columns.
+  bool has_heading = true;          ///< The first row names the columns.
+  std::size_t gap = 2;              ///< Spaces between columns.
+  bool pads_by_characters = false;  ///< Instead of bytes.
 };
 
 /// Formats rows as a table: each column is as wide as its widest cell, and a row's last cell is not
@@ -33,6 +34,9 @@ void print_table(const Terminal& terminal, TableRows rows, TableLayout layout = 
 /// the records behind the rows, so numbers stay numbers, no text is cut, and an empty list is [].
 void print_list(const Invocation& call, std::string_view json, TableRows rows,
                 TableLayout layout = {});
+
+/// Like print_list(), for one name on each line, or an array of strings.
+void print_names(const Invocation& call, const std::vector<std::string>& names);
 
 /// Returns "-" for an empty text, so that the row keeps its number of words.
 std::string text_cell(std::string text);

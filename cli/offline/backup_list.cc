@@ -95,14 +95,16 @@ ListedCluster listed(ClusterBackups backups) {
   return cluster;
 }
 
-void print_cluster(std::ostream& out, const ListedCluster& cluster) {
+void print_cluster(const Terminal& terminal, const ListedCluster& cluster) {
+  std::ostream& out = terminal.out;
   std::vector<std::vector<std::string>> rows = {{"Snapshot", "Index", "Size", "Encrypted"}};
   for (const ListedSnapshot& one : cluster.snapshots) {
     rows.push_back({one.time, std::to_string(one.index),
                     bytes_in_words(static_cast<double>(one.bytes)),
                     one.is_encrypted ? "yes" : "no"});
   }
-  out << "Cluster " << cluster.title << "\n" << align_columns(std::move(rows));
+  out << "Cluster " << cluster.title << "\n";
+  print_table(terminal, std::move(rows));
   out << fmt::format("Pieces of changes: {} ({})\n", cluster.pieces,
                      bytes_in_words(static_cast<double>(cluster.piece_bytes)));
   for (const ListedWindow& window : cluster.restorable) {
@@ -126,7 +128,7 @@ Result<int> run_backup_list(const Invocation& call) {
   }
   for (const ListedCluster& cluster : clusters) {
     if (&cluster != &clusters.front()) call.out << "\n";
-    print_cluster(call.out, cluster);
+    print_cluster(call.terminal, cluster);
   }
   return exit_ok;
 }

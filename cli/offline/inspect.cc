@@ -11,8 +11,8 @@
 #include "api/codec/writer.h"
 #include "api/formats/msgpack/fields.h"
 #include "api/model/record.h"
-#include "base/core/printable.h"
 #include "base/core/text.h"
+#include "cli/commands/columns.h"
 #include "cli/commands/command.h"
 #include "cli/offline/saved_state.h"
 #include "daemon/core/tables/kv.h"
@@ -134,33 +134,31 @@ std::string shown_size(std::uint64_t bytes) {
   return unit == 0 ? fmt::format("{}B", bytes) : fmt::format("{:.1f}{}", value, units[unit]);
 }
 
-void print_sizes(std::ostream& out, std::string_view heading, const std::vector<TypeSize>& stats,
-                 std::uint64_t total) {
-  std::size_t width = 24;
-  for (const TypeSize& type : stats) width = std::max(width, printable(type.name).size());
-  const auto row = [&](std::string_view a, std::string_view b, std::string_view c) {
-    out << fmt::format(" {:<{}} {:<10} {}\n", printable(a), width, b, c);
-  };
-  row(heading, "Count", "Size");
-  row("----", "----", "----");
+void print_sizes(const Terminal& terminal, std::string_view heading,
+                 const std::vector<TypeSize>& stats, std::uint64_t total) {
+  // Consul's layout: an empty column indents the table, and the heading sets minimum widths.
+  const std::vector<std::string> rule = {"", "----", "----", "----"};
+  TableRows rows = {{"", fmt::format("{:<24}", heading), "Count     ", "Size"}, rule};
   for (const TypeSize& type : stats) {
-    row(type.name, std::to_string(type.count), shown_size(type.sum));
+    rows.push_back({"", type.name, std::to_string(type.count), shown_size(type.sum)});
   }
-  row("----", "----", "----");
-  row("Total", "", shown_size(total));
+  rows.push_back(rule);
+  rows.push_back({"", "Total", "", shown_size(total)});
+  print_table(terminal, std::move(rows), {.gap = 1, .pads_by_characters = true});
 }
 
-void print_pretty(std::ostream& out, const Inspection& inspection, bool with_keys) {
+void print_pretty(const Terminal& terminal, const Inspection& inspection, bool with_keys) {
+  std::ostream& out = terminal.out;
   const api::ArchiveMeta& meta = inspection.meta;
   out << fmt::format(" {:<12} {}\n", "ID", meta.id)
       << fmt::format(" {:<12} {}\n", "Size", meta.size)
       << fmt::format(" {:<12} {}\n", "Index", meta.index)
       << fmt::format(" {:<12} {}\n", "Term", meta.term)
       << fmt::format(" {:<12} {}\n\n", "Version", meta.version);
-  print_sizes(out, "Type", inspection.stats, inspection.total_size);
+  print_sizes(terminal, "Type", inspection.stats, inspection.total_size);
   if (!with_keys) return;
   out << "\n";
-  print_sizes(out, "Key Name", inspection.key_stats, inspection.key_total_size);
+  print_sizes(terminal, "Key Name", inspection.key_stats, inspection.key_total_size);
 }
 
 Result<int> run_snapshot_inspect(const Invocation& call) {
@@ -170,7 +168,7 @@ Result<int> run_snapshot_inspect(const Invocation& call) {
   if (call.wants_json()) {
     call.out << api::indent_json(api::to_json(*inspection)) << "\n";
   } else {
-    print_pretty(call.out, *inspection, grouping.has_value());
+    print_pretty(call.terminal, *inspection, grouping.has_value());
   }
   return exit_ok;
 }

@@ -1,11 +1,10 @@
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <map>
 #include <set>
 
+#include "api/codec/writer.h"
 #include "api/model/catalog.h"
-#include "base/core/printable.h"
 #include "cli/commands/columns.h"
 #include "cli/commands/command.h"
 #include "cli/commands/data_argument.h"
@@ -53,8 +52,9 @@ std::string joined(const api::StringMap& pairs) {
   return text;
 }
 
-std::string table(const std::vector<api::Node>& nodes, bool detailed) {
-  std::vector<std::vector<std::string>> rows = {{"Node", "ID", "Address", "DC"}};
+TableRows node_rows(const std::vector<api::Node>& nodes, bool detailed) {
+  if (nodes.empty()) return {};
+  TableRows rows = {{"Node", "ID", "Address", "DC"}};
   if (detailed) rows[0].insert(rows[0].end(), {"TaggedAddresses", "Meta"});
   for (const api::Node& node : nodes) {
     const std::string id = detailed ? node.id : node.id.substr(0, node.id.find('-'));
@@ -62,7 +62,7 @@ std::string table(const std::vector<api::Node>& nodes, bool detailed) {
         rows.emplace_back(std::vector<std::string>{node.node, id, node.address, node.datacenter});
     if (detailed) row.insert(row.end(), {joined(node.tagged_addresses), joined(node.meta)});
   }
-  return align_columns(rows);
+  return rows;
 }
 
 /// The instances of one node, folded to names and tags.
@@ -81,16 +81,29 @@ Result<Services> services_of_node(const AgentClient& client, const std::string& 
   return services;
 }
 
+struct TaggedService {
+  std::string name;
+  std::vector<std::string> tags;
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(0, "Name", &TaggedService::name),
+                           api::field(0, "Tags", &TaggedService::tags)};
+  }
+};
+
 /// Names and sorted tags, the tags six columns after the longest name, as in Consul's tool.
-void print_with_tags(std::ostream& out, const Services& services) {
-  std::size_t width = 0;
-  for (const auto& [name, tags] : services) width = std::max(width, printable(name).size());
+void print_services(const Invocation& call, const Services& services) {
+  std::vector<TaggedService> listed;
+  TableRows rows;
   for (const auto& [name, tags] : services) {
     const std::set<std::string> sorted(tags.begin(), tags.end());
-    const std::string text = printable(fmt::format("{}", fmt::join(sorted, ",")));
-    const std::string shown = printable(name);
-    out << (text.empty() ? shown : fmt::format("{:<{}}{}", shown, width + 6, text)) << "\n";
+    listed.push_back({name, {sorted.begin(), sorted.end()}});
+    rows.push_back({name});
+    const std::string text = fmt::format("{}", fmt::join(sorted, ","));
+    if (call.flags.is_on("tags") && !text.empty()) rows.back().push_back(text);
   }
+  print_list(call, api::to_json(listed), std::move(rows),
+             {.has_heading = false, .gap = 6, .pads_by_characters = true});
 }
 
 Result<int> run_catalog_nodes(const Invocation& call) {
@@ -108,9 +121,8 @@ Result<int> run_catalog_nodes(const Invocation& call) {
   }
   if (nodes->empty()) {
     call.err << "No nodes match the given query - try expanding your search.\n";
-    return exit_ok;
   }
-  call.out << table(*nodes, call.flags.is_on("detailed"));
+  print_list(call, api::to_json(*nodes), node_rows(*nodes, call.flags.is_on("detailed")));
   return exit_ok;
 }
 
@@ -127,7 +139,8 @@ const DeclaredCommand catalog_nodes_command({
               {"service", false, "only nodes that run this service"},
               {"node-meta", false, "only nodes with this key=value; repeatable"},
               {"near", false, "sort by distance from this node, or from _agent"},
-              {"filter", false, "filter expression, @file, or - for standard input"}},
+              {"filter", false, "filter expression, @file, or - for standard input"},
+              format_flag()},
     .arguments = {.too_many = "Too many arguments (expected 0, got {count})"},
     .run = run_catalog_nodes,
 });
@@ -143,13 +156,8 @@ Result<int> run_catalog_services(const Invocation& call) {
   }
   if (services->empty()) {
     call.err << "No services match the given query - try expanding your search.\n";
-    return exit_ok;
   }
-  if (call.flags.is_on("tags")) {
-    print_with_tags(call.out, *services);
-    return exit_ok;
-  }
-  for (const auto& [name, tags] : *services) call.out << printable(name) << "\n";
+  print_services(call, *services);
   return exit_ok;
 }
 
@@ -163,7 +171,8 @@ const DeclaredCommand catalog_services_command({
       $ conclave catalog services -node=host-1)",
     .flags = {{"node", false, "only services on this node (name or ID)"},
               {"node-meta", false, "only services on nodes with this key=value; repeatable"},
-              {"tags", true, "also show the tags of each service"}},
+              {"tags", true, "also show the tags of each service"},
+              format_flag()},
     .arguments = {.too_many = "Too many arguments (expected 0, got {count})"},
     .run = run_catalog_services,
 });
@@ -171,7 +180,7 @@ const DeclaredCommand catalog_services_command({
 Result<int> run_catalog_datacenters(const Invocation& call) {
   const auto names = call.client().get<std::vector<std::string>>("/v1/catalog/datacenters");
   if (!names) return fail("Error listing datacenters", names.error());
-  for (const std::string& name : *names) call.out << printable(name) << "\n";
+  print_names(call, *names);
   return exit_ok;
 }
 
@@ -180,6 +189,7 @@ const DeclaredCommand catalog_datacenters_command({
     .summary = "List the datacenters",
     .help = R"(
   Lists the datacenters that the agent knows, one per line.)",
+    .flags = {format_flag()},
     .arguments = {.too_many = "Too many arguments (expected 0, got {count})"},
     .run = run_catalog_datacenters,
 });

@@ -85,26 +85,35 @@ const DeclaredCommand force_leave_command({
     .run = run_force_leave,
 });
 
-Result<int> run_cluster_status(const Invocation& call) {
-  CONCLAVE_TRY_ASSIGN(const auto report, read_security_report(call.client()));
-  const auto or_dash = [](const std::string& text) { return text.empty() ? "-" : text; };
-  std::vector<std::vector<std::string>> rows = {
-      {"Node", "Type", "Status", "Step", "Certificate Ends", "Problem"}};
+void print_node_security(const Invocation& call, const api::SecurityReport& report) {
+  TableRows rows = {{"Node", "Type", "Status", "Step", "Certificate Ends", "Problem"}};
   for (const api::NodeSecurityReport& node : report.nodes) {
-    rows.push_back({node.name, node.server ? "server" : "client", node.status, or_dash(node.step),
-                    or_dash(node.certificate_ends),
-                    or_dash(node.problem.empty() ? node.sync_problem : node.problem)});
+    rows.push_back({node.name, node.server ? "server" : "client", node.status, text_cell(node.step),
+                    text_cell(node.certificate_ends),
+                    text_cell(node.problem.empty() ? node.sync_problem : node.problem)});
   }
-  call.out << "Step: " << printable(report.step) << "\n\n" << align_columns(std::move(rows));
+  call.out << "Step: " << printable(report.step) << "\n\n";
+  print_table(call.terminal, std::move(rows));
   if (!report.rotation.empty()) {
     call.out << "\nCA rotation is in phase \"" << printable(report.rotation)
              << "\", and the old CA is still trusted: run `conclave cluster rotate-ca`.\n";
   }
+}
+
+Result<int> run_cluster_status(const Invocation& call) {
+  CONCLAVE_TRY_ASSIGN(const auto report, read_security_report(call.client()));
   // Older releases lack this endpoint.
-  if (const auto others = read_federation_report(call.client())) {
-    show_datacenters(call.out, *others);
-    if (!others->mirrors.empty()) call.out << "\n";
-    show_mirrors(call.out, *others);
+  const auto others = read_federation_report(call.client());
+  if (call.wants_json()) {
+    std::string json;
+    api::JsonObject(json)
+        .add("Security", report)
+        .add_raw("Federation", others ? api::to_json(*others) : "null")
+        .end();
+    call.out << json << "\n";
+  } else {
+    print_node_security(call, report);
+    if (others) show_datacenters(call.terminal, *others);
   }
   return report.is_done ? exit_ok : exit_nothing_matched;
 }
@@ -118,6 +127,7 @@ const DeclaredCommand cluster_status_command({
   Exits with 2 while a live node is behind.
 
       $ conclave cluster status)",
+    .flags = {format_flag()},
     .arguments = any_arguments,
     .run = run_cluster_status,
 });
@@ -143,7 +153,7 @@ Result<int> run_cluster_join_token(const Invocation& call) {
   CONCLAVE_TRY_ASSIGN(const auto pass,
                       call.client().ask<api::NewJoinToken>("POST", "/v1/operator/security/pass", {},
                                                            api::to_json(wish)));
-  call.out << printable(pass.token) << "\n";
+  call.out << (call.wants_json() ? api::to_json(pass) : printable(pass.token)) << "\n";
   call.err << "Valid until " << printable(pass.expires)
            << ". On the new host: echo TOKEN | conclave cluster join"
            << (wish.for_servers ? " -server" : "") << join_datacenter_flag(call) << "\n";
@@ -163,7 +173,8 @@ const DeclaredCommand cluster_join_token_command({
               {"uses", false,
                "maximum number of nodes that may join with the token [0: unlimited]"},
               {"ttl", false, "how long the token is valid, e.g. 1h [24h]"},
-              {"description", false, "description shown by `/v1/operator/security`"}},
+              {"description", false, "description shown by `/v1/operator/security`"},
+              format_flag()},
     .arguments = {.too_many = "Too many arguments (expected 0)"},
     .run = run_cluster_join_token,
 });

@@ -283,10 +283,11 @@ Result<void> check_own_datacenter(const AgentClient& client, const ParsedFlags& 
               "This command asks the agent about itself: run it at a node of " + printable(asked));
 }
 
-void show_datacenters(std::ostream& out, const api::FederationReport& report) {
+namespace {
+
+void show_links(const Terminal& terminal, const api::FederationReport& report) {
   if (report.datacenters.empty() && report.replication_problem.empty()) return;
-  std::vector<std::vector<std::string>> rows = {
-      {"Datacenter", "Status", "Round Trip", "Servers", "Link", "Problem"}};
+  TableRows rows = {{"Datacenter", "Status", "Round Trip", "Servers", "Link", "Problem"}};
   for (const api::DatacenterStatus& other : report.datacenters) {
     rows.push_back({other.name, other.is_up ? "up" : "down",
                     other.is_up ? fmt::format("{:.1f} ms", other.rtt_ms) : "-",
@@ -296,27 +297,34 @@ void show_datacenters(std::ostream& out, const api::FederationReport& report) {
                                          : "direct",
                     other.problem.empty() ? "-" : other.problem});
   }
+  std::ostream& out = terminal.out;
   out << "\nThis datacenter: " << printable(report.datacenter) << "\n";
   if (!report.primary.empty()) out << "Primary: " << printable(report.primary) << "\n";
   if (!report.replication_problem.empty()) {
     out << "ACL replication: " << printable(report.replication_problem) << "\n";
   }
-  out << "\n" << align_columns(std::move(rows));
+  out << "\n";
+  print_table(terminal, std::move(rows));
 }
 
-bool show_mirrors(std::ostream& out, const api::FederationReport& report) {
-  if (report.mirrors.empty()) return true;
-  std::vector<std::vector<std::string>> rows = {
-      {"Mirror Of", "Status", "Age", "Subjects", "Problem"}};
+}  // namespace
+
+void show_datacenters(const Terminal& terminal, const api::FederationReport& report) {
+  show_links(terminal, report);
+  if (!report.mirrors.empty()) terminal.out << "\n";
+  print_table(terminal, mirror_rows(report));
+}
+
+TableRows mirror_rows(const api::FederationReport& report) {
+  if (report.mirrors.empty()) return {};
+  TableRows rows = {{"Mirror Of", "Status", "Age", "Subjects", "Problem"}};
   for (const api::MirrorStatus& mirror : report.mirrors) {
     rows.push_back({mirror.datacenter, mirror.status,
                     format_duration(std::chrono::seconds(mirror.age_ms / 1000)),
                     fmt::format("{}", fmt::join(mirror.subjects, " ")),
                     mirror.problem.empty() ? "-" : mirror.problem});
   }
-  out << align_columns(std::move(rows));
-  return std::ranges::all_of(report.mirrors,
-                             [](const auto& mirror) { return mirror.status == "following"; });
+  return rows;
 }
 
 }  // namespace conclave::cli

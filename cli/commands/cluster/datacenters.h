@@ -2,10 +2,9 @@
 
 /// What several commands show about other datacenters.
 
-#include <ostream>
-
 #include "api/model/federation_report.h"
 #include "cli/commands/client_flags.h"
+#include "cli/commands/columns.h"
 
 namespace conclave::cli {
 
@@ -16,9 +15,9 @@ Result<void> check_links_survive_securing(const AgentClient& client);
 /// Fails if -datacenter names another one than the agent's.
 Result<void> check_own_datacenter(const AgentClient& client, const ParsedFlags& flags);
 
-/// Prints the tables of datacenters and mirrors, if there are any. The second returns whether all
-/// of them follow their sources.
-void show_datacenters(std::ostream& out, const api::FederationReport& report);
-bool show_mirrors(std::ostream& out, const api::FederationReport& report);
+/// Prints the tables of datacenters and mirrors, if there are any.
+void show_datacenters(const Terminal& terminal, const api::FederationReport& report);
+/// Returns the table of mirrors. Without mirrors, it has no heading either.
+TableRows mirror_rows(const api::FederationReport& report);
 
 }  // namespace conclave::cli

@@ -49,13 +49,19 @@ Result<std::string> send_change(const AgentClient& client, const Change& change,
       [](const auto& done) { return !done && done.error().reason == Reason::key_not_distributed; });
 }
 
-Result<int> list_keys(Terminal& terminal, const AgentClient& client, bool primary,
-                      const std::vector<AgentClient::Query>& scope) {
-  terminal.out << (primary ? "==> Gathering installed primary encryption keys...\n"
-                           : "==> Gathering installed encryption keys...\n");
-  const auto rings = client.get<std::vector<api::Keyring>>("/v1/operator/keyring", scope);
+Result<int> list_keys(const Invocation& call, const std::vector<AgentClient::Query>& scope) {
+  const bool primary = call.flags.is_on("list-primary");
+  if (!call.wants_json()) {
+    call.out << (primary ? "==> Gathering installed primary encryption keys...\n"
+                         : "==> Gathering installed encryption keys...\n");
+  }
+  const auto rings = call.client().get<std::vector<api::Keyring>>("/v1/operator/keyring", scope);
   if (!rings) return fail("error", rings.error());
-  for (const api::Keyring& ring : *rings) print(terminal.out, ring, primary);
+  if (call.wants_json()) {
+    call.out << api::to_json(*rings) << "\n";
+  } else {
+    for (const api::Keyring& ring : *rings) print(call.out, ring, primary);
+  }
   return exit_ok;
 }
 
@@ -110,6 +116,8 @@ Result<int> run_keyring(const Invocation& call) {
   if (actions == 0)
     return refuse(
         "Exactly one of -list, -list-primary, -install, -use, -remove and -rotate is required");
+  if (call.wants_json() && !call.flags.is_on("list") && !call.flags.is_on("list-primary"))
+    return refuse("-format=json needs -list or -list-primary");
   if (call.flags.is_on("rotate")) return rotate_key(call);
   for (const Change& change : changes) {
     const auto key = call.flags.value(change.flag);
@@ -118,7 +126,7 @@ Result<int> run_keyring(const Invocation& call) {
     CONCLAVE_TRY(in_context("error", send_change(call.client(), change, *key, scope)));
     return exit_ok;
   }
-  return list_keys(call.terminal, call.client(), call.flags.is_on("list-primary"), scope);
+  return list_keys(call, scope);
 }
 
 const DeclaredCommand keyring_command({
@@ -138,7 +146,8 @@ const DeclaredCommand keyring_command({
               {"use", false, "make an installed key the primary one"},
               {"remove", false, "remove an installed key"},
               {"local-only", true, "only this datacenter, not those that share its keys"},
-              {"relay-factor", false, "accepted without effect: servers are queried directly"}},
+              {"relay-factor", false, "accepted without effect: servers are queried directly"},
+              format_flag()},
     .arguments = any_arguments,
     .run = run_keyring,
 });

@@ -1,10 +1,13 @@
 // `conclave mirror`
 
+#include <algorithm>
+
 #include "api/codec/writer.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "cli/commands/acl/token_file.h"
 #include "cli/commands/cluster/datacenters.h"
+#include "cli/commands/columns.h"
 #include "cli/commands/command.h"
 #include "cli/commands/polling.h"
 
@@ -12,6 +15,11 @@ namespace conclave::cli {
 namespace {
 
 constexpr Polling mirror_polling{.pause = std::chrono::milliseconds(100), .attempts_max = 1200};
+
+bool all_mirrors_follow(const api::FederationReport& report) {
+  return std::ranges::all_of(report.mirrors,
+                             [](const auto& mirror) { return mirror.status == "following"; });
+}
 
 int await_mirror(Terminal& terminal, const AgentClient& client, const std::string& source) {
   const auto is_other = [&](const api::MirrorStatus& one) { return one.datacenter != source; };
@@ -28,7 +36,8 @@ int await_mirror(Terminal& terminal, const AgentClient& client, const std::strin
                  << printable(report.error().message) << "\n";
     return exit_ok;
   }
-  return show_mirrors(terminal.out, *report) ? exit_ok : exit_failed;
+  print_table(terminal, mirror_rows(*report));
+  return all_mirrors_follow(*report) ? exit_ok : exit_failed;
 }
 
 Result<std::string> change_mirror(const Invocation& call, const std::string& method) {
@@ -106,8 +115,9 @@ const DeclaredCommand mirror_remove_command({
 
 Result<int> run_mirror_list(const Invocation& call) {
   CONCLAVE_TRY_ASSIGN(const auto report, read_federation_report(call.client()));
-  if (report.mirrors.empty()) call.out << "There are no mirrors.\n";
-  return show_mirrors(call.out, report) ? exit_ok : exit_nothing_matched;
+  if (report.mirrors.empty() && !call.wants_json()) call.out << "There are no mirrors.\n";
+  print_list(call, api::to_json(report.mirrors), mirror_rows(report));
+  return all_mirrors_follow(report) ? exit_ok : exit_nothing_matched;
 }
 
 const DeclaredCommand mirror_list_command({
@@ -117,6 +127,7 @@ const DeclaredCommand mirror_list_command({
   Lists the mirrors with their age. Exits with 2 if one is not following its source.
 
       $ conclave mirror list)",
+    .flags = {format_flag()},
     .run = run_mirror_list,
 });
 

@@ -36,7 +36,7 @@ Result<api::DefragReport> defrag_and_wait(Terminal& terminal, const AgentClient&
   return report;
 }
 
-void print_state_files(std::ostream& out, const api::DefragReport& report) {
+void print_state_files(const Invocation& call, const api::DefragReport& report) {
   const auto size_of = [](const api::StateFile& file, std::uint64_t bytes) {
     return file.file_bytes == 0 ? "" : bytes_in_words(static_cast<double>(bytes));
   };
@@ -46,7 +46,7 @@ void print_state_files(std::ostream& out, const api::DefragReport& report) {
     rows.push_back({file.server, size_of(file, file.file_bytes), size_of(file, file.used_bytes),
                     file.error.empty() ? status : file.error});
   }
-  out << align_columns(std::move(rows));
+  print_list(call, api::to_json(report), std::move(rows));
 }
 
 Result<int> run_operator_defrag(const Invocation& call) {
@@ -54,11 +54,7 @@ Result<int> run_operator_defrag(const Invocation& call) {
   CONCLAVE_TRY_ASSIGN(const auto report, only_shows
                                              ? call.client().get<api::DefragReport>(defrag_path)
                                              : defrag_and_wait(call.terminal, call.client()));
-  if (call.wants_json()) {
-    call.out << api::to_json(report) << "\n";
-  } else {
-    print_state_files(call.out, report);
-  }
+  print_state_files(call, report);
   const auto has_failed = [](const api::StateFile& file) { return !file.error.empty(); };
   return std::ranges::any_of(report.servers, has_failed) ? exit_not_defragmented : exit_ok;
 }

@@ -1,7 +1,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
+#include "api/codec/writer.h"
 #include "api/model/operator.h"
 #include "cli/commands/columns.h"
 #include "cli/commands/command.h"
@@ -29,11 +31,10 @@ Result<int> run_operator_raft_list_peers(const Invocation& call) {
   }
   const auto leader = std::ranges::find(raft->servers, true, &api::RaftServer::leader);
   const std::uint64_t leader_index = leader == raft->servers.end() ? 0 : leader->last_index;
-  std::vector<std::vector<std::string>> rows = {{"Node", "ID", "Address", "State", "Voter",
-                                                 "RaftProtocol", "Commit Index",
-                                                 "Trails Leader By"}};
+  TableRows rows = {{"Node", "ID", "Address", "State", "Voter", "RaftProtocol", "Commit Index",
+                     "Trails Leader By"}};
   for (const api::RaftServer& server : raft->servers) rows.push_back(row_of(server, leader_index));
-  call.out << align_columns(rows);
+  print_list(call, api::to_json(raft->servers), std::move(rows));
   return exit_ok;
 }
 
@@ -46,7 +47,7 @@ const DeclaredCommand operator_raft_list_peers_command({
 
       $ conclave operator raft list-peers
       $ conclave operator raft list-peers -stale)",
-    .flags = {{"detailed", true, "accepted without effect"}},
+    .flags = {{"detailed", true, "accepted without effect"}, format_flag()},
     .arguments = any_arguments,
     .run = run_operator_raft_list_peers,
 });

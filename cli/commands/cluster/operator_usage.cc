@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "api/codec/writer.h"
 #include "base/core/printable.h"
 #include "cli/commands/columns.h"
 #include "cli/commands/command.h"
@@ -24,7 +25,6 @@ struct DatacenterUsage {
   }
 };
 using UsageByDatacenter = std::map<std::string, DatacenterUsage>;
-using UsageTable = std::vector<std::vector<std::string>>;
 
 struct UsageResponse {
   UsageByDatacenter usage;
@@ -51,18 +51,18 @@ Result<UsageByDatacenter> fetch_usage(const AgentClient& client, bool everywhere
 }
 
 /// The first column is the datacenter and the last row the total. One datacenter needs neither.
-std::string usage_table(UsageTable rows, std::size_t datacenters) {
+TableRows usage_table(TableRows rows, std::size_t datacenters) {
   if (datacenters == 1) {
     rows.pop_back();
     for (auto& row : rows) row.erase(row.begin());
   }
-  return align_columns(std::move(rows));
+  return rows;
 }
 
-void print_billable(std::ostream& out, const UsageByDatacenter& all) {
+void print_billable(const Terminal& terminal, const UsageByDatacenter& all) {
   using std::to_string;
-  UsageTable services = {{"Datacenter", "Services", "Service instances"}};
-  UsageTable nodes = {{"Datacenter", "Count"}};
+  TableRows services = {{"Datacenter", "Services", "Service instances"}};
+  TableRows nodes = {{"Datacenter", "Count"}};
   DatacenterUsage total;
   std::string lines;
   for (const auto& [name, usage] : all) {
@@ -75,14 +75,15 @@ void print_billable(std::ostream& out, const UsageByDatacenter& all) {
   }
   services.push_back({"Total", to_string(total.services), to_string(total.billable)});
   nodes.push_back({"Total", to_string(total.nodes)});
-  out << "Billable Service Instances Total: " << total.billable << "\n"
-      << lines << "\nBillable Services\n"
-      << usage_table(std::move(services), all.size()) << "\nNodes\n"
-      << align_columns(std::move(nodes));
+  terminal.out << "Billable Service Instances Total: " << total.billable << "\n"
+               << lines << "\nBillable Services\n";
+  print_table(terminal, usage_table(std::move(services), all.size()));
+  terminal.out << "\nNodes\n";
+  print_table(terminal, std::move(nodes));
 }
 
-void print_connect(std::ostream& out, const UsageByDatacenter& all) {
-  UsageTable rows = {{"Datacenter", "Type", "Service instances"}};
+void print_connect(const Terminal& terminal, const UsageByDatacenter& all) {
+  TableRows rows = {{"Datacenter", "Type", "Service instances"}};
   std::uint64_t total = 0;
   for (const auto& [name, usage] : all) {
     for (const auto& [kind, count] : usage.connect) {
@@ -91,7 +92,8 @@ void print_connect(std::ostream& out, const UsageByDatacenter& all) {
     }
   }
   rows.push_back({"Total", "", std::to_string(total)});
-  out << "Connect Services\n" << usage_table(std::move(rows), all.size());
+  terminal.out << "Connect Services\n";
+  print_table(terminal, usage_table(std::move(rows), all.size()));
 }
 
 Result<int> run_usage_instances(const Invocation& call) {
@@ -100,9 +102,13 @@ Result<int> run_usage_instances(const Invocation& call) {
   if (only_billable && only_connect) return refuse("-billable and -connect exclude each other");
   const auto usage = fetch_usage(call.client(), call.flags.is_on("all-datacenters"));
   if (!usage) return fail("Error fetching usage information", usage.error());
-  if (!only_connect) print_billable(call.out, *usage);
+  if (call.wants_json()) {
+    call.out << api::to_json(*usage) << "\n";
+    return exit_ok;
+  }
+  if (!only_connect) print_billable(call.terminal, *usage);
   if (!only_connect && !only_billable) call.out << "\n";
-  if (!only_billable) print_connect(call.out, *usage);
+  if (!only_billable) print_connect(call.terminal, *usage);
   return exit_ok;
 }
 
@@ -116,7 +122,8 @@ const DeclaredCommand usage_instances_command({
       $ conclave operator usage instances -all-datacenters)",
     .flags = {{"all-datacenters", true, "count in all linked datacenters"},
               {"billable", true, "show only nodes and ordinary services"},
-              {"connect", true, "show only proxies and gateways"}},
+              {"connect", true, "show only proxies and gateways"},
+              format_flag()},
     .run = run_usage_instances,
 });
 

@@ -55,7 +55,8 @@ Result<api::VerificationReport> verify_and_wait(Terminal& terminal, const AgentC
   return report;
 }
 
-void print_verdict(std::ostream& out, const api::VerificationReport& report) {
+void print_verdict(const Terminal& terminal, const api::VerificationReport& report) {
+  std::ostream& out = terminal.out;
   const api::Verdict& verdict = *report.last;
   out << fmt::format("Verification {} at index {}, {}: {}\n\n", verdict.number, verdict.index,
                      printable(report.ended_at), printable(verdict.result));
@@ -71,15 +72,17 @@ void print_verdict(std::ostream& out, const api::VerificationReport& report) {
       findings += printable(server.name + ": " + api::range_text(range)) + "\n";
     }
   }
-  out << align_columns(std::move(rows)) << "\n";
+  print_table(terminal, std::move(rows));
+  out << "\n";
   if (!findings.empty()) out << findings << "\n";
   out << printable(report.summary) << "\n";
   if (!report.advice.empty()) out << printable(report.advice) << "\n";
 }
 
-void print_verification(std::ostream& out, const api::VerificationReport& report) {
+void print_verification(const Terminal& terminal, const api::VerificationReport& report) {
+  std::ostream& out = terminal.out;
   if (report.last) {
-    print_verdict(out, report);
+    print_verdict(terminal, report);
   } else {
     out << "No verification has ended yet.\n";
   }
@@ -107,7 +110,7 @@ Result<int> run_operator_verify(const Invocation& call) {
   if (call.wants_json()) {
     call.out << api::to_json(report) << "\n";
   } else {
-    print_verification(call.out, report);
+    print_verification(call.terminal, report);
   }
   return verification_exit_code(report);
 }

@@ -46,11 +46,8 @@ Result<int> run_clients_list(const Invocation& call) {
   CONCLAVE_TRY_ASSIGN(const auto report,
                       call.client().get<api::ClientReport>(api::clients_path, std::move(query)));
   warn_of_unanswered(call, report.unanswered);
-  if (call.wants_json()) {
-    call.out << api::to_json(report) << "\n";
-    return exit_ok;
-  }
-  call.out << align_columns(client_table(report.clients));
+  print_list(call, api::to_json(report), client_table(report.clients));
+  if (call.wants_json()) return exit_ok;
   if (report.has_more) call.out << "There are more clients: see -limit and -sort.\n";
   if (!report.limits.empty()) call.out << "\n";
   for (const api::ClientLimit& limit : report.limits) call.out << client_limit_line(limit);

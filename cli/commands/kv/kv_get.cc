@@ -1,8 +1,10 @@
 #include <fmt/format.h>
 
+#include "api/codec/writer.h"
 #include "api/model/kv.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
+#include "cli/commands/columns.h"
 #include "cli/commands/command.h"
 #include "cli/commands/data_argument.h"
 
@@ -39,13 +41,17 @@ Result<int> run_kv_get(const Invocation& call) {
   if (keys) {
     CONCLAVE_TRY_ASSIGN(const auto names,
                         call.client().get_or_empty<std::vector<std::string>>(path, query));
-    for (const std::string& name : names) call.out << printable(name) << "\n";
+    print_names(call, names);
     return exit_ok;
   }
   CONCLAVE_TRY_ASSIGN(const auto entries,
                       call.client().get_or_empty<std::vector<api::KvEntry>>(path, query));
   if (entries.empty() && !recurse)
     return complain(call.terminal, "Error! No key exists at: " + key);
+  if (call.wants_json()) {
+    call.out << api::to_json(entries) << "\n";
+    return exit_ok;
+  }
   const bool base64 = call.flags.is_on("base64");
   for (const api::KvEntry& entry : entries) {
     if (call.flags.is_on("detailed")) {
@@ -75,7 +81,8 @@ const DeclaredCommand kv_get_command({
               {"detailed", true, "also print the key's metadata"},
               {"keys", true, "list only the key names under a prefix"},
               {"recurse", true, "list all keys and values under a prefix"},
-              {"separator", false, "with -keys, list key names only up to this separator [/]"}},
+              {"separator", false, "with -keys, list key names only up to this separator [/]"},
+              format_flag()},
     .arguments = between(0, 1, "Error! Too many arguments (expected 1, got {count})"),
     .error_prefix = "Error querying Consul agent: ",
     .run = run_kv_get,

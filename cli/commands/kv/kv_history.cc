@@ -1,5 +1,6 @@
 #include <vector>
 
+#include "api/codec/writer.h"
 #include "api/model/history_report.h"
 #include "base/core/duration.h"
 #include "base/core/printable.h"
@@ -20,14 +21,14 @@ std::string shorten(const std::string& value) {
   return printable(value.substr(0, shown_value_bytes_max)) + "...";
 }
 
-int print_versions(Terminal& terminal, const std::vector<api::KeyVersion>& versions) {
-  std::vector<std::vector<std::string>> rows = {{"Revision", "Time", "By", "Operation", "Value"}};
+int print_versions(const Invocation& call, const std::vector<api::KeyVersion>& versions) {
+  TableRows rows = {{"Revision", "Time", "By", "Operation", "Value"}};
   for (const api::KeyVersion& version : versions) {
     rows.push_back({std::to_string(version.revision), version.time.empty() ? "-" : version.time,
                     version.by.empty() ? "-" : version.by, version.operation,
                     version.without_value ? "(not retained)" : shorten(version.value.data)});
   }
-  terminal.out << align_columns(std::move(rows));
+  print_list(call, api::to_json(versions), std::move(rows));
   return exit_ok;
 }
 
@@ -75,7 +76,7 @@ Result<int> run_kv_history(const Invocation& call) {
                           "/v1/history/key/" + escape_path(key),
                           {{"limit", call.flags.value("limit").value_or("100")}}));
   if (versions.empty()) return refuse("No history for key " + in_quotes(key));
-  return print_versions(call.terminal, versions);
+  return print_versions(call, versions);
 }
 
 const DeclaredCommand kv_history_command({
@@ -87,7 +88,7 @@ const DeclaredCommand kv_history_command({
   keys.
 
       $ conclave kv history web/limit)",
-    .flags = {{"limit", false, "how many versions to show [100]"}},
+    .flags = {{"limit", false, "how many versions to show [100]"}, format_flag()},
     .arguments = between(1, 1, "Error! This command takes one KEY"),
     .error_prefix = "Error! ",
     .run = run_kv_history,
@@ -99,7 +100,11 @@ Result<int> run_kv_diff(const Invocation& call) {
   if (const auto to = call.flags.value("to")) points.push_back({"to", *to});
   CONCLAVE_TRY_ASSIGN(const auto comparison,
                       compare(call.client(), key_argument(call), std::move(points)));
-  print_differences(call.out, comparison.differences);
+  if (call.wants_json()) {
+    call.out << api::to_json(comparison.differences) << "\n";
+  } else {
+    print_differences(call.out, comparison.differences);
+  }
   return exit_ok;
 }
 
@@ -113,7 +118,8 @@ const DeclaredCommand kv_diff_command({
 
       $ conclave kv diff -from -10m web/)",
     .flags = {{"from", false, "revision or time to compare from"},
-              {"to", false, "revision or time to compare to [now]"}},
+              {"to", false, "revision or time to compare to [now]"},
+              format_flag()},
     .arguments = between(0, 1, "Error! Too many arguments"),
     .error_prefix = "Error! ",
     .run = run_kv_diff,

@@ -93,9 +93,8 @@ Result<void> add_session_holders(const AgentClient& client, const std::string& p
   return {};
 }
 
-std::string held_locks_table(const HeldLocks& held) {
-  std::vector<std::vector<std::string>> rows = {
-      {"Lock", "Kind", "Fence/Session", "Since", "Waiting", "Holder"}};
+TableRows held_locks_table(const HeldLocks& held) {
+  TableRows rows = {{"Lock", "Kind", "Fence/Session", "Since", "Waiting", "Holder"}};
   for (const HeldLock& one : held) {
     const bool is_fair = one.session.empty();
     rows.push_back({one.lock, is_fair ? "fair" : "session",
@@ -103,7 +102,7 @@ std::string held_locks_table(const HeldLocks& held) {
                     is_fair ? std::to_string(one.waiting) : "", one.holder});
     std::ranges::replace(rows.back(), std::string(), std::string("-"));
   }
-  return align_columns(std::move(rows));
+  return rows;
 }
 
 Result<int> run_locks_list(const Invocation& call) {
@@ -125,7 +124,7 @@ Result<int> run_locks_list(const Invocation& call) {
   CONCLAVE_TRY(add_session_holders(call.client(), prefix, held));
   std::ranges::sort(held, {},
                     [](const HeldLock& one) { return std::tie(one.lock, one.session, one.fence); });
-  call.out << (call.wants_json() ? api::to_json(held) + "\n" : held_locks_table(held));
+  print_list(call, api::to_json(held), held_locks_table(held));
   return exit_ok;
 }
 
@@ -174,7 +173,7 @@ Result<HeldLocks> selected_holders(const Invocation& call, const std::string& na
 bool confirms_release(const Invocation& call, const HeldLocks& held) {
   if (call.flags.is_on("yes") || !call.terminal.is_screen || ::isatty(STDIN_FILENO) != 1)
     return true;
-  call.out << held_locks_table(held)
+  call.out << align_columns(held_locks_table(held))
            << "If this holder still works, the next one may start before it stops.\n"
               "Type \"yes\" to release the lock: "
            << std::flush;
@@ -192,8 +191,8 @@ Result<int> run_locks_release(const Invocation& call) {
                     exit_nothing_matched);
   }
   if (held.size() > 1) {
-    return complain(call.terminal,
-                    held_locks_table(held) + "Choose one of these with -fence or -session.");
+    return complain(call.terminal, align_columns(held_locks_table(held)) +
+                                       "Choose one of these with -fence or -session.");
   }
   if (!confirms_release(call, held)) return refuse("Nothing was released.");
   const HeldLock& one = held.front();

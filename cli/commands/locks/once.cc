@@ -8,6 +8,7 @@
 #include <csignal>
 #include <utility>
 
+#include "api/codec/writer.h"
 #include "api/model/lock.h"
 #include "api/rest/names.h"
 #include "base/core/printable.h"
@@ -204,7 +205,8 @@ Result<int> run_once_job(Terminal& terminal, const AgentClient& client, const Pa
 }
 
 /// Lists the last run of every job, or all runs of one job.
-Result<int> list_runs(Terminal& terminal, const AgentClient& client, const std::string& name) {
+Result<int> list_runs(const Invocation& call, const std::string& name) {
+  const AgentClient& client = call.client();
   std::vector<api::OnceJob> jobs;
   if (name.empty()) {
     CONCLAVE_TRY_ASSIGN(jobs, client.get<std::vector<api::OnceJob>>("/v1/once"));
@@ -215,7 +217,7 @@ Result<int> list_runs(Terminal& terminal, const AgentClient& client, const std::
     if (found.status != 200) return std::unexpected(unexpected_response(found));
     CONCLAVE_TRY_ASSIGN(jobs.emplace_back(), decode_answer<api::OnceJob>(found.body));
   }
-  std::vector<std::vector<std::string>> rows = {
+  TableRows rows = {
       {"Job", "Per", "Missed", "Period", "Host", "Began", "Duration", "State", "Exit", "Holder"}};
   for (const api::OnceJob& job : jobs) {
     const std::string per = job.unit.empty() ? job.per : job.unit + "," + job.zone;
@@ -226,28 +228,30 @@ Result<int> list_runs(Terminal& terminal, const AgentClient& client, const std::
                       run.label.empty() ? "-" : run.label});
     }
   }
-  terminal.out << align_columns(std::move(rows));
+  print_list(call, api::to_json(jobs), std::move(rows));
   return exit_ok;
 }
 
-Result<int> manage_jobs(Terminal& terminal, const AgentClient& client, const ParsedFlags& flags) {
+Result<int> manage_jobs(const Invocation& call) {
+  const ParsedFlags& flags = call.flags;
   const auto& words = flags.positionals();
   if (words.size() > 1) return refuse("Too many arguments");
   if (flags.is_on("list") && flags.is_on("forget"))
     return refuse("-list and -forget are mutually exclusive");
-  if (words.empty() && flags.is_on("list")) return list_runs(terminal, client, "");
+  if (words.empty() && flags.is_on("list")) return list_runs(call, "");
   CONCLAVE_TRY_ASSIGN(const auto name,
                       api::parse_name(words.empty() ? "" : words.front(), api::NameOf::job));
-  if (flags.is_on("list")) return list_runs(terminal, client, name);
-  CONCLAVE_TRY(client.expect_ok("DELETE", "/v1/once/" + escape_path(name)));
-  terminal.out << "Removed job: " << printable(name) << "\n";
+  if (flags.is_on("list")) return list_runs(call, name);
+  CONCLAVE_TRY(call.client().expect_ok("DELETE", "/v1/once/" + escape_path(name)));
+  call.out << "Removed job: " << printable(name) << "\n";
   return exit_ok;
 }
 
 Result<int> run_once(const Invocation& call) {
+  if (call.wants_json() && !call.flags.is_on("list")) return refuse("-format=json needs -list");
   const bool manages = call.flags.is_on("list") || call.flags.is_on("forget");
   if (!manages) return run_once_job(call.terminal, call.client(), call.flags);
-  const Result<int> code = manage_jobs(call.terminal, call.client(), call.flags);
+  const Result<int> code = manage_jobs(call);
   return code ? *code : complain(call.terminal, code.error().message);
 }
 
@@ -289,7 +293,8 @@ const DeclaredCommand once_command(named_wrapper({
          ignore_background_flag,
          {"verbose", true, "print why the command was not run, as on a terminal"},
          {"list", true, "show the last run of each job, or the last runs of NAME"},
-         {"forget", true, "delete job NAME and its runs, so it no longer counts missed periods"}},
+         {"forget", true, "delete job NAME and its runs, so it no longer counts missed periods"},
+         format_flag()},
     .arguments = any_arguments,
     .failure_code = child_not_run,
     .run = run_once,

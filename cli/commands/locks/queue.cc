@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "api/codec/writer.h"
 #include "api/model/queue.h"
 #include "api/rest/names.h"
 #include "base/core/printable.h"
@@ -30,32 +31,30 @@ bool is_flag_among(std::string_view word, const std::vector<FlagSpec>& specs) {
   return std::ranges::count(specs, word.substr(0, word.find('=')), &FlagSpec::name) > 0;
 }
 
-Result<int> list_all_queues(Terminal& terminal, const AgentClient& client) {
-  CONCLAVE_TRY_ASSIGN(const auto queues, client.get<std::vector<api::QueueSummary>>("/v1/queues"));
-  std::vector<std::vector<std::string>> rows = {
-      {"Queue", "Ready", "Taken", "Delayed", "Behind", "Dead"}};
+Result<int> list_all_queues(const Invocation& call) {
+  CONCLAVE_TRY_ASSIGN(const auto queues,
+                      call.client().get<std::vector<api::QueueSummary>>("/v1/queues"));
+  TableRows rows = {{"Queue", "Ready", "Taken", "Delayed", "Behind", "Dead"}};
   for (const api::QueueSummary& queue : queues) {
     rows.push_back({queue.queue, std::to_string(queue.ready), std::to_string(queue.taken),
                     std::to_string(queue.delayed), std::to_string(queue.behind),
                     std::to_string(queue.dead)});
   }
-  terminal.out << align_columns(std::move(rows));
+  print_list(call, api::to_json(queues), std::move(rows));
   return exit_ok;
 }
 
-Result<int> list_tasks(Terminal& terminal, const AgentClient& client, const std::string& queue,
-                       const std::string& state) {
+Result<int> list_tasks(const Invocation& call, const std::string& queue, const std::string& state) {
   std::vector<AgentClient::Query> query;
   if (!state.empty()) query.push_back({"state", state});
   CONCLAVE_TRY_ASSIGN(const auto info,
-                      client.get<api::QueueInfo>(queue_path(queue), std::move(query)));
-  std::vector<std::vector<std::string>> rows = {
-      {"Task", "State", "Failures", "Since", "Order", "Worker"}};
+                      call.client().get<api::QueueInfo>(queue_path(queue), std::move(query)));
+  TableRows rows = {{"Task", "State", "Failures", "Since", "Order", "Worker"}};
   for (const api::QueueTask& task : info.tasks) {
     rows.push_back({std::to_string(task.task), task.state, std::to_string(task.failures),
                     time_cell(task.since), task.order, task.worker});
   }
-  terminal.out << align_columns(std::move(rows));
+  print_list(call, api::to_json(info.tasks), std::move(rows));
   return exit_ok;
 }
 
@@ -107,9 +106,9 @@ const DeclaredCommand queue_put_command({
 });
 
 Result<int> run_queue_list(const Invocation& call) {
-  if (call.arguments.empty()) return list_all_queues(call.terminal, call.client());
+  if (call.arguments.empty()) return list_all_queues(call);
   CONCLAVE_TRY_ASSIGN(const std::string queue, queue_argument(call));
-  return list_tasks(call.terminal, call.client(), queue, call.flags.text("state"));
+  return list_tasks(call, queue, call.flags.text("state"));
 }
 
 const DeclaredCommand queue_list_command({
@@ -122,7 +121,8 @@ const DeclaredCommand queue_list_command({
 
       $ conclave queue list
       $ conclave queue list -state=dead web/mails)",
-    .flags = {{"state", false, "only tasks in this state: ready, taken, delayed, behind or dead"}},
+    .flags = {{"state", false, "only tasks in this state: ready, taken, delayed, behind or dead"},
+              format_flag()},
     .arguments = between(0, 1, "Too many arguments"),
     .run = run_queue_list,
 });

@@ -77,15 +77,15 @@ Result<int> run_zookeeper_identity_list(const Invocation& call) {
   CONCLAVE_TRY_ASSIGN(
       const auto identities,
       call.client().get<std::vector<api::zookeeper::IdentityReport>>("/v1/zookeeper/identities"));
-  if (identities.empty()) {
+  if (identities.empty() && !call.wants_json()) {
     call.out << "There are no identities.\n";
     return exit_ok;
   }
-  std::vector<std::vector<std::string>> rows{{"Name", "AccessorID", "Status"}};
+  TableRows rows{{"Name", "AccessorID", "Status"}};
   for (const auto& [name, accessor_id, problem] : identities)
     rows.push_back(
         {name, accessor_id.empty() ? "-" : accessor_id, problem.empty() ? "ok" : problem});
-  call.out << align_columns(std::move(rows));
+  print_list(call, api::to_json(identities), std::move(rows));
   return exit_ok;
 }
 
@@ -96,6 +96,7 @@ const DeclaredCommand zookeeper_identity_list_command({
   Lists the identities of ZooKeeper clients with their tokens, and says why one does not work.
 
       $ conclave zookeeper identity list)",
+    .flags = {format_flag()},
     .error_prefix = "Error! ",
     .run = run_zookeeper_identity_list,
 });
