@@ -14,8 +14,8 @@ namespace {
 
 /// Boolean parameters of our own routes. Consul's routes treat any value as true.
 constexpr std::string_view switches[] = {
-    "all",     "batches", "consistent", "dead",     "ids",   "keys",        "old",    "once",
-    "recurse", "retry",   "shared",     "snapshot", "stale", "unpermitted", "untried"};
+    "all",  "batches", "consistent", "dead",   "ids",      "keys",  "members",     "old",
+    "once", "recurse", "retry",      "shared", "snapshot", "stale", "unpermitted", "untried"};
 /// Boolean parameters that Conclave adds to Consul's routes.
 constexpr std::string_view added_switches[] = {"allow-split-brain", "keep-shared", "plan", "touch"};
 
@@ -27,10 +27,10 @@ constexpr std::string_view known_parameters[] = {
     "consistent", "cpu", "dc", "dead", "delay", "enable", "every", "exit", "expanded", "fence",
     "filter", "flags", "format", "from", "global", "grace", "hash", "holders", "host", "id", "ids",
     "index", "instances", "keep-shared", "key", "keys", "label", "leader", "lease", "limit",
-    "local-only", "lock", "logjson", "loglevel", "max_stale", "name", "near", "node", "node-meta",
-    "note", "now", "ns", "offset", "old", "on", "once", "order", "owner", "partition", "passing",
-    "path", "pause", "peer", "pem", "per", "plan", "policy", "port", "prefix", "pretty", "prune",
-    "raw", "reason", "recent", "recurse", "refill", "relay-factor", "release",
+    "local-only", "lock", "logjson", "loglevel", "max_stale", "members", "name", "near", "node",
+    "node-meta", "note", "now", "ns", "offset", "old", "on", "once", "order", "owner", "partition",
+    "passing", "path", "pause", "peer", "pem", "per", "plan", "policy", "port", "prefix", "pretty",
+    "prune", "raw", "reason", "recent", "recurse", "refill", "relay-factor", "release",
     "replace-existing-checks", "resource", "retry", "revision", "role", "seen", "segment",
     "separator", "seperator", "service", "servicename", "session", "shared", "snapshot", "sort",
     "stale", "state", "tag", "task", "to", "token", "touch", "ttl", "unpermitted", "untried",

@@ -221,6 +221,7 @@ inline constexpr RouteRow rows[] = {
 
     {get, "/v1/datacenters/service/", ordinary, parts, unrelayed, Scope::here},
     {get, "/v1/pick/", ordinary, parts, relayed, strict},
+    {get, "/v1/prometheus/targets", bulk, parts, relayed, discovery, strict},
 
     {get, "/v1/internal/ui/services", control, parts, unrelayed},
     {get, "/v1/internal/ui/nodes", bulk, parts, unrelayed},

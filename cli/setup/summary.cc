@@ -100,10 +100,10 @@ void print_features(const Host& host, const Summary& summary) {
                        host.client().address(), config.ui_path,
                        host.in_data(api::admin_token_file));
   }
-  if (const std::string target = metrics_target(config); !target.empty()) {
-    out << "For Prometheus, under scrape_configs, with one target for each host:\n"
-        << fmt::format("  - {{job_name: conclave, static_configs: [{{targets: [\"{}\"]}}]}}\n",
-                       target);
+  if (config.ports.metrics > 0) {
+    out << "For Prometheus on this host, under scrape_configs:\n"
+        << "  - {job_name: conclave, http_sd_configs: [{url: \"" << host.client().address()
+        << "/v1/prometheus/targets?members&stale\"}]}\n";
   }
 }
 

@@ -14,6 +14,7 @@
 #include "base/run/run_on.h"
 #include "cli/agent/config/read_files.h"
 #include "cli/agent/process/options.h"
+#include "daemon/cluster/members/metrics_target.h"
 
 namespace conclave::cli {
 
@@ -170,7 +171,13 @@ Task<Result<void>> AgentPart::reload_now() {
   Result<AgentConfig> loaded = co_await run_apart(loop_, callbacks_.load);
   if (!loaded) co_return std::unexpected(loaded.error());
   const agent::LocalOptions before = local_.options();
-  local_.set_options(local_options(*loaded, identity_));
+  agent::LocalOptions reloaded = local_options(*loaded, identity_);
+  // The metrics port moves only with a restart.
+  reloaded.node.meta.erase(daemon::metrics_target_key);
+  if (const auto target = before.node.meta.find(daemon::metrics_target_key);
+      target != before.node.meta.end())
+    reloaded.node.meta.insert(*target);
+  local_.set_options(std::move(reloaded));
   if (auto done = co_await local_.reload({loaded->services, loaded->checks}); !done) {
     local_.set_options(before);
     co_return std::unexpected(done.error());

@@ -19,6 +19,7 @@
 #include "base/run/run_together.h"
 #include "base/run/sharing/resource_limits.h"
 #include "cli/agent/sockaddr/ip_address.h"
+#include "daemon/cluster/members/metrics_target.h"
 
 namespace conclave::cli {
 namespace {
@@ -71,6 +72,18 @@ std::uint32_t limit_of(std::int64_t configured) {
 std::string own_host_name(std::string_view name) {
   if (name.ends_with('.')) name.remove_suffix(1);
   return to_lower_ascii(name);
+}
+
+/// Returns the IP address at which the node's peers reach its metrics port; "" if there is none.
+std::string metrics_host(const AgentConfig& config, const Identity& identity) {
+  std::string host;
+  if (config.ports.metrics <= 0) return host;
+  for (const std::string& address : config.metrics_addresses) {
+    if (is_wildcard(address) || address == identity.address || address == config.bind_addr)
+      return identity.address;
+    if (host.empty() && !is_loopback(address) && !address.starts_with("unix://")) host = address;
+  }
+  return host;
 }
 
 }  // namespace
@@ -246,6 +259,8 @@ agent::LocalOptions local_options(const AgentConfig& config, const Identity& ide
   for (const auto& [name, address] : config.tagged_addresses) {
     options.node.tagged_addresses[name] = address;
   }
+  if (const std::string host = metrics_host(config, identity); !host.empty())
+    options.node.meta[daemon::metrics_target_key] = join_host_port(host, config.ports.metrics);
   for (const auto& [key, value] : config.node_meta) options.node.meta[key] = value;
   if (config.read_replica) options.node.meta[api::read_replica_meta] = "true";
   options.node.meta["consul-network-segment"] = "";

@@ -11,6 +11,7 @@
 #include "base/run/log.h"
 #include "base/run/sleep.h"
 #include "daemon/cluster/members/dead_servers.h"
+#include "daemon/cluster/members/metrics_target.h"
 #include "daemon/cluster/members/quorum_guard.h"
 #include "daemon/core/replica/call_leader.h"
 #include "daemon/core/replica/replica.h"
@@ -127,6 +128,10 @@ Task<void> LeaderDuties::run_autopilot(JobRun run) {
   for (api::Member& member : read_members(plan.removed)) {
     if (static_cast<Status>(member.status) != Status::failed) continue;
     member.tags[removed_as_dead_tag] = "1";
+    const api::StringMap meta =
+        find_node(parts_.reader.open().rows(), member.name).value_or(api::Node{}).meta;
+    if (const auto target = meta.find(metrics_target_key); target != meta.end())
+      member.tags[target->first] = target->second;
     if (!co_await write(MemberUpdate{.member = std::move(member)})) co_return;
   }
   const auto changed = co_await change(plan.changes);

@@ -82,6 +82,9 @@ Handler list, create, execute, explain, get, update, remove;
 namespace queue {
 Handler put, take, finish, renew, give_back, retry, read, list;
 }
+namespace scrape {
+Handler targets;
+}
 namespace security {
 Handler report, change, create_join_token, remove_join_token;
 }

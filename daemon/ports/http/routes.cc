@@ -93,6 +93,7 @@ constexpr Endpoint server_endpoints[] = {
 
     {{get, "/v1/datacenters/service/"}, federation::service},
     {{get, "/v1/pick/"}, pick::instance},
+    {{get, "/v1/prometheus/targets"}, scrape::targets},
 
     {{get, "/v1/internal/ui/services"}, interface::services},
     {{get, "/v1/internal/ui/nodes"}, interface::nodes},

@@ -23,7 +23,7 @@ PER_OBJECT = (
     ("agent/services|catalog/services", "`service:read`"),
     ("agent/check", "`service:{0}`, or `node:{0}` for a node's check"),
     ("agent/members|coordinate|catalog/nodes", "`node:{0}`"),
-    ("(catalog|health|datacenters)/service/|pick|query/.*/execute",
+    ("(catalog|health|datacenters)/service/|pick|prometheus|query/.*/execute",
      "`service:read` and `node:read`"),
     ("query", "`query:{0}`"),
     ("", "[that of each object](acl.md#rules)"),

@@ -42,7 +42,8 @@ class AccessTest : public ServerTest {
   AccessTest() {
     replica_.apply_now(SetFeatureLevel{history_level});
     put("/v1/catalog/register",
-        R"({"Node":"hidden","Address":"10.0.0.9","Service":{"ID":"hidden","Service":"hidden"},)"
+        R"({"Node":"hidden","Address":"10.0.0.9",)"
+        R"("Service":{"ID":"hidden","Service":"hidden","Port":80},)"
         R"("Check":{"CheckID":"hidden","ServiceID":"hidden","Status":"passing"}})");
     put("/v1/kv/hidden", "x");
     session_ = create_session(R"({"Node":"hidden","Name":"hidden","Checks":[]})");

@@ -119,6 +119,7 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
 
       {get_it, "/v1/health/service/:", "/v1/health/service/hidden", ".-!!!"},
       {get_it, "/v1/pick/:", "/v1/pick/hidden", ".-!!!"},
+      {get_it, "/v1/prometheus/targets", "/v1/prometheus/targets", ".-!!!"},
       {get_it, "/v1/health/checks/:", "/v1/health/checks/hidden", ".-!!!"},
       {get_it, "/v1/health/node/:", "/v1/health/node/hidden", ".-!!!"},
       {get_it, "/v1/health/state/:", "/v1/health/state/any", ".-!!!"},
