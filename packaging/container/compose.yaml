@@ -3,7 +3,7 @@
 x-server: &server
   image: ${CONCLAVE_IMAGE:-conclave:latest}
   command: >-
-    agent -server -bootstrap-expect=3 -client=0.0.0.0
+    agent -server -bootstrap-expect=3 -client=0.0.0.0 -hcl=ports{metrics=9107}
     -retry-join=server-1 -retry-join=server-2 -retry-join=server-3 -retry-interval=2s
   restart: unless-stopped
   stop_grace_period: 20s
@@ -25,7 +25,7 @@ services:
     <<: *server
     hostname: agent
     command: >-
-      agent -ui -client=0.0.0.0
+      agent -ui -client=0.0.0.0 -hcl=ports{metrics=9107}
       -retry-join=server-1 -retry-join=server-2 -retry-join=server-3 -retry-interval=2s
     volumes: ["agent:/consul/data"]
     ports: ["127.0.0.1:8500:8500", "127.0.0.1:8600:8600", "127.0.0.1:8600:8600/udp"]

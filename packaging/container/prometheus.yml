@@ -4,5 +4,6 @@ global:
 rule_files: [alerts.yml]
 scrape_configs:
   - job_name: conclave
-    static_configs:
-      - targets: ["server-1:8500", "server-2:8500", "server-3:8500", "agent:8500"]
+    http_sd_configs:
+      - url: http://agent:8500/v1/prometheus/targets?members&stale
+        refresh_interval: 15s

@@ -120,6 +120,14 @@ check_result_of_guide() {
   expect_first_scrape
 }
 
+# tests/docs/examples follows the rest of that guide, with Podman and without systemd.
+check_socket_for_containers() {
+  sed '/^## Register/q' docs/use/containers.md >"$SCRATCH/socket.md"
+  run_guide bash "$SCRATCH/socket.md" || return
+  succeeds "any user reaches the socket for containers" on 4 setpriv --reuid nobody \
+    conclave members -http-addr unix:///var/lib/conclave-api/http.sock
+}
+
 declare -A WRAPPERS=(
   [lock]='lock -child-exit-code held/lock'
   [semaphore]='lock -child-exit-code -n=2 held/semaphore'
@@ -169,7 +177,8 @@ start_second_cluster() {
     -bind 10.0.0.9 -data-dir "$SCRATCH/other" \
     -hcl 'ports { metrics = 9107 } addresses { metrics = "10.0.0.9" }' &>"$SCRATCH/s9.log" &
   PID["other"]=$!
-  on 1 sed -i 's/"10.0.0.3:9107"/&, "10.0.0.9:9107"/' /etc/prometheus/prometheus.yml
+  on 1 sed -i '/job_name: conclave/a\    static_configs: [{targets: ["10.0.0.9:9107"]}]' \
+    /etc/prometheus/prometheus.yml
   on 1 systemctl reload prometheus
 }
 
@@ -246,7 +255,7 @@ rebuild_from_backups() {
 
 boot_four_hosts
 # The sh blocks of docs/use need no hosts: tests/docs/manual runs them.
-run_guide sh "$GUIDE" && check_setup && replace_first_server &&
+run_guide sh "$GUIDE" && check_setup && check_socket_for_containers && replace_first_server &&
   run_guide bash docs/use/{register,cron,discover}.md && check_result_of_guide && everyday_load &&
   rebuild_from_survivor && rebuild_from_backups
 show_logs
