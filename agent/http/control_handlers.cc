@@ -9,6 +9,7 @@
 #include "api/codec/reader.h"
 #include "api/http/reason_header.h"
 #include "api/model/field.h"
+#include "api/model/maintenance.h"
 #include "api/rest/respond.h"
 #include "base/core/printable.h"
 #include "base/run/log.h"
@@ -30,9 +31,18 @@ Task<api::Response> set_maintenance(AgentContext* context, CallerRequest request
   const Result<bool> enable = enable_parameter(request);
   if (!enable) co_return api::error_response(enable.error());
   const std::string reason(request.parameter("reason").value_or(""));
+  std::string output;  // Consul's clients expect none.
+  if (const auto name = request.parameter("by")) {
+    output = api::maintenance_output({.name = *name,
+                                      .address = request.client_address,
+                                      .node = context->local.image().node.node,
+                                      .accessor_id = request.caller->accessor_id,
+                                      .time = context->clock.wall_now()});
+  }
   Registries registries(*context, request);
   Registry& registry = registries.of_service(service_id);
-  co_return response_to(co_await registry.set_maintenance(&request, service_id, *enable, reason));
+  co_return response_to(
+      co_await registry.set_maintenance(&request, service_id, *enable, reason, output));
 }
 
 }  // namespace

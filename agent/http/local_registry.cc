@@ -3,6 +3,7 @@
 #include "agent/http/registry.h"
 #include "agent/rules/definitions.h"
 #include "api/http/probe_target.h"
+#include "api/model/maintenance.h"
 
 namespace conclave::agent {
 
@@ -81,11 +82,16 @@ Task<Result<void>> LocalRegistry::remove_check(Request request, std::string id) 
 }
 
 Task<Result<void>> LocalRegistry::set_maintenance(Request request, std::string service_id,
-                                                  bool enable, std::string reason) {
+                                                  bool enable, std::string reason,
+                                                  std::string output) {
   LocalState& local = context_.local;
-  if (!enable) return pushed(local.disable_maintenance(service_id));
-  return pushed(
-      local.enable_maintenance(service_id, std::move(reason), token_to_store(context_, *request)));
+  if (!enable) co_return co_await pushed(local.disable_maintenance(service_id));
+  // An end request may be waiting for the maintenance that an operator enables again. Programs that
+  // repeat the call name no author, and cause no sync.
+  if (!output.empty() && local.checks().contains(api::maintenance_id(service_id)))
+    co_await context_.syncer.full_sync();
+  co_return co_await pushed(
+      local.enable_maintenance(service_id, reason, token_to_store(context_, *request), output));
 }
 
 Task<Result<void>> LocalRegistry::report(Request, std::string check_id, CheckResult result) {

@@ -35,8 +35,9 @@ class Registry {
   virtual Task<Result<void>> register_check(Request request, api::CheckDefinition check) = 0;
   virtual Task<Result<void>> remove_service(Request request, std::string id) = 0;
   virtual Task<Result<void>> remove_check(Request request, std::string id) = 0;
+  /// `output` names the author, or is "".
   virtual Task<Result<void>> set_maintenance(Request request, std::string service_id, bool enable,
-                                             std::string reason) = 0;
+                                             std::string reason, std::string output) = 0;
   /// Takes the heartbeat of a TTL check. The cluster's may also be called on the connection's loop.
   virtual Task<Result<void>> report(Request request, std::string check_id, CheckResult result) = 0;
 
@@ -79,7 +80,7 @@ class LocalRegistry final : public Registry {
   Task<Result<void>> remove_check(Request request, std::string id) override;
   /// `service_id` "" = the node.
   Task<Result<void>> set_maintenance(Request request, std::string service_id, bool enable,
-                                     std::string reason) override;
+                                     std::string reason, std::string output) override;
   Task<Result<void>> report(Request request, std::string check_id, CheckResult result) override;
   Task<Result<std::optional<api::AgentInstance>>> instance(Request request,
                                                            std::string id) override;

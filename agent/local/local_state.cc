@@ -9,6 +9,7 @@
 #include "agent/rules/status.h"
 #include "agent/rules/sync_timing.h"
 #include "api/model/instance_rules.h"
+#include "api/model/maintenance.h"
 #include "base/run/log.h"
 
 namespace conclave::agent {
@@ -126,7 +127,7 @@ void LocalState::remove_unnamed_checks(const api::ServiceDefinition& service) {
   std::set<std::string> unnamed = checks_of_only(service.id);
   for (const api::CheckDefinition& check : service.checks) unnamed.erase(check.id);
   for (const std::string& id : unnamed) {
-    if (!is_attached(id)) drop_check(id);
+    if (!is_attached(id) && !api::outlasts_registration(image_.checks.at(id).check)) drop_check(id);
   }
 }
 
@@ -172,12 +173,12 @@ void LocalState::set_row(const api::CheckDefinition& check) {
                     service == image_.services.end() ? nullptr : &service->second.service);
   CheckRecord& record = checks_.at(check.id);
   const auto existing = image_.checks.find(check.id);
-  if (existing != image_.checks.end()) {
+  if (existing == image_.checks.end()) {
+    restore_state(record, wanted);
+  } else if (check_type(check) != CheckType::none) {
     // Contract trap 20: registering again must not make a healthy check flap.
     wanted.status = existing->second.check.status;
     wanted.output = existing->second.check.output;
-  } else {
-    restore_state(record, wanted);
   }
   if (!is_critical(wanted)) {
     record.critical_since.reset();

@@ -93,9 +93,9 @@ class LocalState {
   Result<void> remove_check(const std::string& id);
 
   /// Maintenance is a critical check, as in Consul. `service_id` "" = the node. `token`: that check
-  /// is written to the catalog with it. Idempotent.
-  Result<void> enable_maintenance(const std::string& service_id, std::string reason,
-                                  std::string token = {});
+  /// is written to the catalog with it. `output` names the author. Idempotent.
+  Result<void> enable_maintenance(const std::string& service_id, const std::string& reason,
+                                  std::string token = {}, const std::string& output = {});
   Result<void> disable_maintenance(const std::string& service_id);
 
   /// A result. A changed status is told to the catalog at once, a changed output when
@@ -146,6 +146,9 @@ class LocalState {
   Result<void> validate_of_file(api::CheckDefinition& check) const;
   Result<void> apply_of_file(const api::ServiceDefinition& service);
   Result<void> apply_of_file(const api::CheckDefinition& check);
+  Result<void> put_maintenance(api::CheckDefinition check);
+  /// Carries out the requests of api/model/maintenance.h.
+  void follow_maintenance_requests(const CatalogImage& catalog);
   void load_stored_services();
   void load_stored_checks();
   void keep_file_checks(const FileDefinitions& files);

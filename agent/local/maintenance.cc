@@ -3,20 +3,29 @@
 #include <utility>
 
 #include "agent/local/local_state.h"
+#include "agent/rules/definitions.h"
 #include "agent/rules/maintenance.h"
+#include "api/model/maintenance.h"
+#include "base/core/text.h"
 #include "base/run/log.h"
 
 namespace conclave::agent {
 
-Result<void> LocalState::enable_maintenance(const std::string& service_id, std::string reason,
-                                            std::string token) {
+Result<void> LocalState::enable_maintenance(const std::string& service_id,
+                                            const std::string& reason, std::string token,
+                                            const std::string& output) {
   if (!service_id.empty() && !services_.contains(service_id)) return unknown_service(service_id);
-  if (const auto known = checks_.find(maintenance_id(service_id)); known != checks_.end()) {
-    if (known->second.definition.service_id == service_id) return {};
-    drop_check(maintenance_id(service_id));  // Another instance has taken the ID.
-  }
-  CONCLAVE_TRY(
-      put_check(maintenance_check(service_id, std::move(reason), std::move(token)), Source::api));
+  const auto known = image_.checks.find(maintenance_id(service_id));
+  if (known != image_.checks.end() && !api::gives_way(known->second.check, reason)) return {};
+  return put_maintenance(maintenance_check(service_id, reason, output, std::move(token)));
+}
+
+Result<void> LocalState::put_maintenance(api::CheckDefinition check) {
+  const std::string service_id = check.service_id;
+  const auto known = checks_.find(check.id);
+  if (known != checks_.end() && check_type(known->second.definition) != CheckType::none)
+    drop_check(check.id);  // Another check has taken the ID.
+  CONCLAVE_TRY(put_check(std::move(check), Source::api));
   log_info("agent", "Entered maintenance mode: {}",
            service_id.empty() ? "node" : "service=" + service_id);
   tell_of(service_id);
@@ -32,6 +41,24 @@ Result<void> LocalState::disable_maintenance(const std::string& service_id) {
            service_id.empty() ? "node" : "service=" + service_id);
   tell_of(service_id);
   return {};
+}
+
+void LocalState::follow_maintenance_requests(const CatalogImage& catalog) {
+  if (!catalog.node || !equal_ignoring_case(catalog.node->id, image_.node.id)) return;
+  // The IDs of end requests sort first, and a start request is newer than all of them.
+  for (const auto& [id, request] : catalog.checks) {
+    const std::string& service_id = request.service_id;
+    if (!service_id.empty() && !services_.contains(service_id)) continue;
+    Result<void> done;
+    if (api::is_start_request(request)) {
+      done = put_maintenance(maintenance_check(service_id, request.notes, request.output));
+    } else if (api::is_end_request(request)) {
+      const auto own = image_.checks.find(maintenance_id(service_id));
+      if (own != image_.checks.end() && api::is_same_maintenance(own->second.check, request))
+        done = disable_maintenance(service_id);
+    }
+    if (!done) log_warn("agent", "Cannot store {}, will retry: {}", id, done.error().message);
+  }
 }
 
 }  // namespace conclave::agent

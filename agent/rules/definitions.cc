@@ -131,6 +131,8 @@ api::HealthCheck catalog_check(const api::CheckDefinition& check, std::string_vi
   if (type != CheckType::none) {
     row.interval = format_duration(check.interval);
     row.timeout = format_duration(check.timeout);
+  } else {
+    row.output = check.body;  // See maintenance_check().
   }
   if (service != nullptr) {
     row.service_id = service->id;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/rules/status.h"
+#include "base/core/utf8.h"
 
 namespace conclave::agent {
 namespace {
@@ -15,18 +16,15 @@ std::string default_reason(std::string_view what) {
 
 }  // namespace
 
-std::string maintenance_id(const std::string& service_id) {
-  if (service_id.empty()) return std::string(node_maintenance_id);
-  return std::string(service_maintenance_prefix) + service_id;
-}
-
-api::CheckDefinition maintenance_check(const std::string& service_id, std::string reason,
-                                       std::string token) {
+api::CheckDefinition maintenance_check(const std::string& service_id, std::string_view reason,
+                                       std::string_view output, std::string token) {
   const bool node = service_id.empty();
   api::CheckDefinition check;
   check.id = maintenance_id(service_id);
   check.name = node ? "Node Maintenance Mode" : "Service Maintenance Mode";
-  check.notes = !reason.empty() ? std::move(reason) : default_reason(node ? "node" : "service");
+  // Agents and servers compare these texts after they have passed through JSON.
+  check.body = repair_utf8(output);
+  check.notes = !reason.empty() ? repair_utf8(reason) : default_reason(node ? "node" : "service");
   check.status = status_text(CheckStatus::critical);
   check.service_id = service_id;
   check.token = std::move(token);

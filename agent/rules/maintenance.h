@@ -3,14 +3,17 @@
 /// Maintenance is a critical check that nothing runs, as in Consul. `service_id` "" = the node.
 
 #include <string>
+#include <string_view>
 
 #include "api/model/agent_check.h"
+#include "api/model/maintenance.h"
 
 namespace conclave::agent {
 
-std::string maintenance_id(const std::string& service_id);
-/// An empty `reason` is replaced by Consul's default.
-api::CheckDefinition maintenance_check(const std::string& service_id, std::string reason,
-                                       std::string token = {});
+using api::maintenance_id;
+/// An empty `reason` is replaced by Consul's default. A definition has no field for the check's
+/// `output`, so its Body keeps that.
+api::CheckDefinition maintenance_check(const std::string& service_id, std::string_view reason,
+                                       std::string_view output, std::string token = {});
 
 }  // namespace conclave::agent

@@ -11,10 +11,6 @@ namespace {
 
 constexpr std::array<std::string_view, 3> names = {"passing", "warning", "critical"};
 
-bool is_maintenance(std::string_view check_id) {
-  return check_id == node_maintenance_id || check_id.starts_with(service_maintenance_prefix);
-}
-
 }  // namespace
 
 std::string_view status_text(CheckStatus status) { return names[static_cast<std::size_t>(status)]; }
@@ -29,7 +25,7 @@ std::optional<CheckStatus> parse_status(std::string_view text) {
 std::string_view aggregated_status(const std::vector<api::HealthCheck>& checks) {
   CheckStatus worst = CheckStatus::passing;
   for (const api::HealthCheck& check : checks) {
-    if (is_maintenance(check.check_id)) return "maintenance";
+    if (api::is_maintenance_id(check.check_id)) return "maintenance";
     worst = std::max(worst, parse_status(check.status).value_or(CheckStatus::critical));
   }
   return status_text(worst);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "api/model/catalog.h"
+#include "api/model/maintenance.h"
 
 namespace conclave::agent {
 
@@ -34,8 +35,8 @@ std::string_view status_text(CheckStatus status);
 /// Accepts exactly "passing", "warning" and "critical".
 std::optional<CheckStatus> parse_status(std::string_view text);
 
-inline constexpr std::string_view node_maintenance_id = "_node_maintenance";
-inline constexpr std::string_view service_maintenance_prefix = "_service_maintenance:";
+using api::node_maintenance_id;
+using api::service_maintenance_prefix;
 inline constexpr std::string_view serf_health_id = "serfHealth";
 /// The service that stands for a server. The leader registers it, never an agent.
 inline constexpr std::string_view consul_service_id = "consul";

@@ -295,6 +295,8 @@ std::string Syncer::own_token(TokenUse use) const {
 /// What was registered without a token is written with its service's, or one of the agent's.
 std::string Syncer::token_of(const SyncOperation& operation) const {
   if (!operation.token.empty()) return operation.token;
+  if (operation.kind == SyncOperation::Kind::register_check && operation.id == node_maintenance_id)
+    return own_token(TokenUse::agent);
   if (const auto check = local_.checks().find(operation.id);
       operation.kind == SyncOperation::Kind::register_check && check != local_.checks().end()) {
     const auto service = local_.services().find(check->second.definition.service_id);

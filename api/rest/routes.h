@@ -213,6 +213,7 @@ inline constexpr RouteRow rows[] = {
     {get, "/v1/catalog/node-services/", ordinary, parts, relayed, discovery},
     {put, "/v1/catalog/register", ordinary, parts, fenced},
     {put, "/v1/catalog/deregister", ordinary, parts, fenced},
+    {put, "/v1/catalog/maintenance/", control, parts, unfenced, strict},
 
     {get, "/v1/health/service/", ordinary, parts, relayed, discovery, mirrored},
     {get, "/v1/health/checks/", ordinary, parts, relayed, discovery, mirrored},

@@ -11,6 +11,7 @@
 #include "daemon/cluster/members/returning_node.h"
 #include "daemon/core/replica/call_leader.h"
 #include "daemon/core/replica/replica.h"
+#include "daemon/core/tables/maintenance.h"
 #include "daemon/core/tables/members.h"
 #include "daemon/core/tables/meta.h"
 #include "daemon/core/tables/restore_aftermath.h"
@@ -64,8 +65,9 @@ Result<LeaseReply> LeasePassing::on_renew(const api::RpcPeer& peer, const LeaseR
   if (peer.reads_reasons && reply.listed) reply.lease = lease_to_tell(now);
   if (peer.reads_reasons) {
     // The agent starts a full sync when this rises.
-    reply.restored_at = std::max(read_last_restore(snapshot.rows()).revision,
-                                 unsynced_since(snapshot.rows(), renewal.name));
+    reply.restored_at = std::max({read_last_restore(snapshot.rows()).revision,
+                                  unsynced_since(snapshot.rows(), renewal.name),
+                                  maintenance_requested_at(snapshot.rows(), renewal.name)});
     reply.configured_at = parts_.raft.configuration_index().value;
   }
   if (reply.lease > Nanos{}) reply.renew_in = next_renewal_in(reply.lease, now, rng_.next());

@@ -18,6 +18,7 @@
 #include "daemon/ports/http/read.h"
 #include "daemon/ports/http/write.h"
 #include "daemon/services/agentless/catalog_writes.h"
+#include "daemon/services/agentless/maintenance.h"
 #include "daemon/services/agentless/operations.h"
 
 namespace conclave::daemon {
@@ -182,6 +183,10 @@ Task<api::Response> commit_body(ServerContext* context, Requester requester, api
     std::string objection = co_await name_conflict(context, &requester, *name, place->node_id);
     if (!objection.empty()) co_return api::text_response(500, std::move(objection));
   }
+  const auto is_due =
+      co_await agentless::spare_start_requests({context, &requester}, &command->body);
+  if (!is_due) co_return api::error_response(is_due.error());
+  if (!*is_due) co_return api::json_response("true");
   const auto outcome =
       co_await commit(context, &requester, std::move(*command), {.place = &*place});
   if (!outcome) co_return api::error_response(outcome.error());

@@ -36,7 +36,8 @@ Handler roots;
 }
 namespace catalog {
 Handler datacenters, nodes, services, service, node, node_services, register_node, deregister_node;
-}
+Handler maintenance;
+}  // namespace catalog
 namespace coordinate {
 Handler datacenters, nodes, node, update;
 }

@@ -85,6 +85,7 @@ constexpr Endpoint server_endpoints[] = {
     {{get, "/v1/catalog/node-services/"}, catalog::node_services},
     {{put, "/v1/catalog/register"}, catalog::register_node},
     {{put, "/v1/catalog/deregister"}, catalog::deregister_node},
+    {{put, "/v1/catalog/maintenance/"}, catalog::maintenance},
 
     {{get, "/v1/health/service/"}, health::service},
     {{get, "/v1/health/checks/"}, health::checks},

@@ -67,7 +67,7 @@ std::vector<WrittenCheck> written_checks(Register& command) {
     WrittenCheck& one = all.emplace_back(WrittenCheck{&row, command.node.node});
     if (!command.node.address.empty()) one.node = &command.node;
     one.note(command.service);
-    // Only maintenance has no definition, and it comes alone.
+    // Only maintenance has no definition, and it comes last.
     if (command.agentless && all.size() <= command.agentless->definitions.size())
       one.definition = &command.agentless->definitions[all.size() - 1];
   }

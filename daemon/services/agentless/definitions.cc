@@ -140,9 +140,10 @@ Result<Register> check_registration(api::CheckDefinition check) {
   return command;
 }
 
-Register maintenance_registration(const std::string& service_id, std::string reason) {
+Register maintenance_registration(const std::string& service_id, const std::string& reason,
+                                  const std::string& output) {
   Register command = registration_on_node();
-  add_check(command, agent::maintenance_check(service_id, std::move(reason)));
+  add_check(command, agent::maintenance_check(service_id, reason, output));
   return command;
 }
 

@@ -20,7 +20,8 @@ inline constexpr Nanos external_interval_default = std::chrono::seconds(30);
 Result<Register> service_registration(api::ServiceDefinition service, bool replaces_checks,
                                       const std::string& datacenter);
 Result<Register> check_registration(api::CheckDefinition check);
-Register maintenance_registration(const std::string& service_id, std::string reason);
+Register maintenance_registration(const std::string& service_id, const std::string& reason,
+                                  const std::string& output = {});
 
 /// How the cluster runs a check of an external node.
 Result<api::CheckDefinition> external_definition(const api::HealthCheck& row);

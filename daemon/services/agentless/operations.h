@@ -45,7 +45,7 @@ Task<Result<void>> register_check(Access access, api::CheckDefinition check);
 Task<Result<void>> remove_service(Access access, std::string id);
 Task<Result<void>> remove_check(Access access, std::string id);
 Task<Result<void>> set_maintenance(Access access, std::string service_id, bool enable,
-                                   std::string reason);
+                                   std::string reason, std::string output);
 Task<Result<void>> send_heartbeat(Access access, Heartbeats* heartbeats, std::string check_id,
                                   agent::CheckResult result);
 

@@ -8,6 +8,7 @@
 #include "agent/rules/maintenance.h"
 #include "agent/rules/validate.h"
 #include "api/acl/replica_ids.h"
+#include "api/model/maintenance.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/net/names.h"
@@ -21,6 +22,7 @@
 #include "daemon/core/tables/checks.h"
 #include "daemon/core/tables/meta.h"
 #include "daemon/services/agentless/definitions.h"
+#include "daemon/services/agentless/maintenance.h"
 #include "daemon/services/agentless/operations.h"
 
 namespace conclave::daemon::agentless {
@@ -125,8 +127,15 @@ void inherit_from_replica(Access access, const api::NodeService& replica, Regist
   }
   if (const auto known = stored_check(*access.context, agent::maintenance_id(replica.id))) {
     const std::string id(api::shared_id_of(replica.id));
-    command.checks.push_back(maintenance_registration(id, known->notes).checks.front());
+    command.checks.push_back(
+        maintenance_registration(id, known->notes, known->output).checks.front());
   }
+}
+
+void keep_maintenance(Access access, Register& command) {
+  if (!command.service || !command.agentless || !command.agentless->replaces_checks) return;
+  const auto known = stored_check(*access.context, agent::maintenance_id(command.service->id));
+  if (known && api::outlasts_registration(*known)) command.checks.push_back(*known);
 }
 
 /// Release 0.5.0 split chosen IDs too. Their next registration replaces all those instances.
@@ -177,6 +186,7 @@ Task<Result<std::string>> try_registration(Access access, Register command, bool
     }
   }
   if (is_replica) use_replica_ids(access, command);
+  keep_maintenance(access, command);
   CONCLAVE_CO_TRY(co_await commit_registration(access, std::move(command)));
   if (is_replica) {
     co_return fmt::format("replicas share the service ID {}, so this one is listed as {}",
@@ -246,24 +256,17 @@ Task<Result<void>> remove_check(Access access, std::string id) {
 }
 
 Task<Result<void>> set_maintenance(Access access, std::string service_id, bool enable,
-                                   std::string reason) {
+                                   std::string reason, std::string output) {
   CONCLAVE_CO_TRY_ASSIGN(const auto service, co_await look_up(access, meant_service, service_id));
   if (!service) co_return agent::unknown_service(service_id);
-  CONCLAVE_CO_TRY(co_await authorize_write(access.context, access.requester, api::Resource::service,
-                                           service->service));
-  Register command = maintenance_registration(service->id, std::move(reason));
-  std::string check_id = command.checks.front().check_id;
-  auto known = stored_check(*access.context, check_id);
-  // A write to the catalog may have given the ID to a check that is no maintenance.
-  if (known &&
-      (!equal_ignoring_case(known->service_id, service->id) || known->status != "critical")) {
-    CONCLAVE_CO_TRY(
-        co_await commit_once(access, removal_of("", check_id), {.is_authorized = true}));
-    known.reset();
-  }
-  if (known.has_value() == enable) co_return Result<void>();
-  if (enable) co_return co_await commit_once(access, std::move(command));
-  co_return co_await commit_once(access, removal_of("", std::move(check_id)));
+  MaintenanceChange change{.node = std::string(api::agentless_node),
+                           .service_id = service->id,
+                           .enable = enable,
+                           .reason = std::move(reason),
+                           .output = std::move(output),
+                           .ends_drain = true};
+  CONCLAVE_CO_TRY(co_await change_maintenance(access, std::move(change)));
+  co_return Result<void>();
 }
 
 Task<Result<void>> send_heartbeat(Access access, Heartbeats* heartbeats, std::string check_id,

@@ -20,6 +20,7 @@ PER_OBJECT = (
     ("zookeeper", "`znode:read`"),
     ("etcd", "[as on the etcd port](etcd.md#permissions)"),
     ("agent/(service/register|connect/ca/leaf)", "`service:write`"),
+    ("catalog/maintenance", "`service:write`, or `node:write` for a whole node"),
     ("agent/services|catalog/services", "`service:read`"),
     ("agent/check", "`service:{0}`, or `node:{0}` for a node's check"),
     ("agent/members|coordinate|catalog/nodes", "`node:{0}`"),

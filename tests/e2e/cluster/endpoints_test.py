@@ -123,6 +123,7 @@ STEPS = [
     ("GET", "/v1/health/service/web?passing", None, '"Service":{"ID":"web"'),
     ("GET", "/v1/pick/web?format=text", None, "127.0.0.1:80"),
     ("GET", "/v1/prometheus/targets", None, '"targets":["127.0.0.1:80"]'),
+    ("PUT", "/v1/catalog/maintenance/ext?enable=true&service=db", None, "true"),
     ("PUT", "/v1/catalog/deregister", {"Node": "ext"}, "true"),
     ("PUT", "/v1/event/fire/deploy", "v1", '"Name":"deploy","Payload":"djE="'),
     ("GET", "/v1/event/list", None, '"Name":"deploy"'),

@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "api/model/maintenance.h"
 #include "tests/unit/agent_local/fixture.h"
 
 namespace conclave::agent {
@@ -306,6 +307,18 @@ TEST_F(Local, maintenance_of_the_node_is_a_check_of_the_node) {
   EXPECT_EQ(row("_node_maintenance").notes,
             "Maintenance mode is enabled for this node, but no reason was provided. This is a "
             "default message.");
+}
+
+TEST_F(Local, an_end_request_ends_only_the_maintenance_that_it_names) {
+  ASSERT_TRUE(state.enable_maintenance("", "kernel").has_value());
+  const api::HealthCheck request = api::end_request_for(row("_node_maintenance"));
+  const CatalogImage catalog{.node = state.image().node, .checks = {{request.check_id, request}}};
+  state.reconcile_with(catalog);
+  EXPECT_TRUE(state.checks().empty());
+  EXPECT_TRUE(state.image().removed_checks.contains(request.check_id));
+  ASSERT_TRUE(state.enable_maintenance("", "disk").has_value());
+  state.reconcile_with(catalog);
+  EXPECT_EQ(row("_node_maintenance").notes, "disk");
 }
 
 TEST_F(Local, maintenance_of_an_unknown_service_is_not_found) {

@@ -55,6 +55,22 @@ TEST_F(CatalogTest, register_and_read_back_every_shape) {
             R"("CreateIndex":3,"ModifyIndex":3}])");
 }
 
+// Up to 0.5.0, an agent removes a check that it does not know, or writes its own over it.
+TEST_F(CatalogTest, an_agent_cannot_undo_a_maintenance_that_it_has_not_stored) {
+  put("/v1/catalog/register",
+      R"({"Node":"old","Address":"10.0.0.9","Check":{"CheckID":"serfHealth"}})");
+  ASSERT_EQ(put("/v1/catalog/maintenance/old?enable=true&reason=kernel").body, "true");
+  const auto write_as_agent = [&](std::string_view target, const std::string& body) {
+    EXPECT_EQ(call(api::Method::put, target, body, {{"x-conclave-agent-write", "id 1"}}).body,
+              "true");
+    EXPECT_TRUE(get("/v1/health/node/old").body.contains("kernel")) << target;
+  };
+  write_as_agent("/v1/catalog/deregister", R"({"Node":"old","CheckID":"_node_maintenance"})");
+  write_as_agent("/v1/catalog/register",
+                 R"({"Node":"old","SkipNodeUpdate":true,)"
+                 R"("Check":{"CheckID":"_node_maintenance","Status":"critical"}})");
+}
+
 TEST_F(CatalogTest, reads_carry_effective_consistency) {
   const Answer answer = get("/v1/catalog/services");
   EXPECT_EQ(answer.header("X-Consul-Effective-Consistency"), "leader");

@@ -114,6 +114,7 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
       {get_it, "/v1/catalog/node-services/:", "/v1/catalog/node-services/hidden", ".-!!!"},
       {put_it, "/v1/catalog/register", "/v1/catalog/register", "---++",
        R"({"Node":"another","Address":"10.0.0.8"})"},
+      {put_it, "/v1/catalog/maintenance/:", "/v1/catalog/maintenance/hidden?enable=false", "---++"},
       {put_it, "/v1/catalog/deregister", "/v1/catalog/deregister", "---++",
        R"({"Node":"another"})"},
 

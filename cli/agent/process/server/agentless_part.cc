@@ -46,9 +46,9 @@ class FrontRegistry final : public agent::ClusterRegistry {
     return run(request, agentless::remove_check, std::move(id));
   }
   Task<Result<void>> set_maintenance(Request request, std::string service_id, bool enable,
-                                     std::string reason) override {
+                                     std::string reason, std::string output) override {
     return run(request, agentless::set_maintenance, std::move(service_id), enable,
-               std::move(reason));
+               std::move(reason), std::move(output));
   }
   Task<Result<void>> report(Request request, std::string check_id,
                             agent::CheckResult result) override {

@@ -31,6 +31,7 @@
 #include "daemon/cluster/security/admin_token_keeper.h"
 #include "daemon/cluster/security/certification.h"
 #include "daemon/core/request/key_quotas.h"
+#include "daemon/core/tables/maintenance.h"
 #include "daemon/ports/dns/store_directory.h"
 #include "daemon/server/front.h"
 #include "daemon/server/server.h"
@@ -209,6 +210,7 @@ class ServerRole final : public Role {
   }
 
   const std::string node_name_;
+  std::uint64_t maintenance_requested_at_ = 0;  ///< As of the last poll.
   Loop& main_;
   Metrics& metrics_;
   const agent::OwnTokens& tokens_;
@@ -316,7 +318,10 @@ void ServerRole::connect(AgentPart& agent) {
   agent.on_sync_problem([this](const std::string& why) { renewer_.set_sync_problem(why); });
   server_->membership().parts().jobs.add(
       {.name = "sync_after_failure", .period = unsynced_poll_period, .run = [this, at = &agent] {
-         if (daemon::unsynced_since(reader_->open().rows(), node_name_) != 0)
+         const daemon::ReadSnapshot state = reader_->open();
+         const auto requested_at = daemon::maintenance_requested_at(state.rows(), node_name_);
+         if (std::exchange(maintenance_requested_at_, requested_at) < requested_at ||
+             daemon::unsynced_since(state.rows(), node_name_) != 0)
            at->sync_after_restore();
          return JobResult();
        }});

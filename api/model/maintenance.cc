@@ -1,0 +1,83 @@
+#include "api/model/maintenance.h"
+
+#include <chrono>
+
+#include "api/model/agentless.h"
+#include "base/core/host_port.h"
+#include "base/core/humanize.h"
+#include "base/core/printable.h"
+#include "base/core/text.h"
+#include "base/core/utc.h"
+#include "base/core/uuid.h"
+
+namespace conclave::api {
+
+std::string maintenance_id(const std::string& service_id) {
+  if (service_id.empty()) return std::string(node_maintenance_id);
+  return std::string(service_maintenance_prefix) + service_id;
+}
+
+bool is_maintenance_id(std::string_view check_id) {
+  return check_id == node_maintenance_id || check_id.starts_with(service_maintenance_prefix);
+}
+
+bool is_maintenance_check(const HealthCheck& check) {
+  return check.status == "critical" && is_maintenance_id(check.check_id) &&
+         equal_ignoring_case(check.check_id, maintenance_id(check.service_id));
+}
+
+bool is_drain(const HealthCheck& check) {
+  return check.check_id.starts_with(service_maintenance_prefix) &&
+         check.notes.starts_with(drain_reason_prefix);
+}
+
+bool gives_way(const HealthCheck& known, std::string_view reason) {
+  return !is_maintenance_check(known) ||
+         (is_drain(known) && !reason.starts_with(drain_reason_prefix));
+}
+
+bool outlasts_registration(const HealthCheck& check) {
+  return is_maintenance_check(check) && check.output.starts_with(maintenance_output_prefix);
+}
+
+bool is_start_request(const HealthCheck& check) {
+  return check.type == start_request_type && is_maintenance_check(check);
+}
+
+bool is_end_request(const HealthCheck& check) {
+  return check.check_id.starts_with(end_request_prefix);
+}
+
+HealthCheck end_request_for(HealthCheck maintenance) {
+  // An agent that is away may miss several ends, so each has its own ID.
+  maintenance.check_id = std::string(end_request_prefix) +
+                         std::to_string(maintenance.modify_index) + ":" + maintenance.service_id;
+  maintenance.name = "End of Maintenance";
+  maintenance.status = "passing";
+  maintenance.type.clear();
+  return maintenance;
+}
+
+bool is_same_maintenance(const HealthCheck& a, const HealthCheck& b) {
+  return a.service_id == b.service_id && a.notes == b.notes && a.output == b.output;
+}
+
+std::string maintenance_output(const MaintenanceAuthor& author) {
+  std::string text(maintenance_output_prefix);
+  const auto add = [&text](const char* word, std::string_view value) {
+    if (!value.empty()) text += word + printable(value) + " ";
+  };
+  add("by ", author.name);
+  add("from ",
+      author.address.empty() || is_loopback(author.address) ? author.node : author.address);
+  if (is_uuid(author.accessor_id)) add("with token ", author.accessor_id);
+  return text + "at " + format_utc(std::chrono::floor<std::chrono::seconds>(author.time));
+}
+
+std::string maintenance_command(bool enable, std::string_view node, std::string_view service_id) {
+  return std::string("conclave maint ") + (enable ? "-enable" : "-disable") +
+         " -node=" + shell_word(node) +
+         (service_id.empty() ? "" : " -service=" + shell_word(service_id));
+}
+
+}  // namespace conclave::api

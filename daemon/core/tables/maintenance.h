@@ -1,0 +1,16 @@
+#pragma once
+
+/// Finds the requests of api/model/maintenance.h among the checks of a node.
+
+#include <cstdint>
+#include <string_view>
+
+#include "daemon/core/store/rows.h"
+
+namespace conclave::daemon {
+
+/// The revision of the latest request that the node's agent has yet to carry out; 0 if there is
+/// none. It reads no other checks than those of maintenance.
+std::uint64_t maintenance_requested_at(const ReadRows& rows, std::string_view node);
+
+}  // namespace conclave::daemon
