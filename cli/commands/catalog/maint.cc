@@ -2,17 +2,23 @@
 
 #include <algorithm>
 #include <map>
+#include <string>
+#include <utility>
+#include <vector>
 
+#include "api/codec/writer.h"
 #include "api/model/agentless.h"
 #include "api/model/catalog.h"
+#include "api/model/maintenance.h"
 #include "base/core/printable.h"
+#include "base/core/text.h"
+#include "cli/commands/catalog/other_nodes.h"
+#include "cli/commands/columns.h"
 #include "cli/commands/command.h"
 
 namespace conclave::cli {
 namespace {
 
-constexpr std::string_view node_check = "_node_maintenance";
-constexpr std::string_view service_check_prefix = "_service_maintenance:";
 /// An agent that stands still must not keep a deployment waiting for ever.
 constexpr Nanos maint_timeout = std::chrono::minutes(1);
 
@@ -25,21 +31,59 @@ std::string_view contradiction_in(const ParsedFlags& flags) {
   if (!enable && !disable && !flags.text("service").empty()) {
     return "Service requires either -enable or -disable";
   }
+  if (!enable && !disable) return flags.value("node") ? "-node requires -enable or -disable" : "";
+  if (flags.is_on("all") || flags.value("format"))
+    return "-all and -format only list: leave out -enable and -disable";
+  // An unset shell variable must not choose this host, or a whole node.
+  if (flags.value("node") && (flags.text("node").empty() || flags.value("service") == ""))
+    return "With -node, neither -node nor -service may be empty";
   return "";
 }
 
-Result<int> list_maintenance(Terminal& terminal, const AgentClient& client) {
-  const auto checks = client.get<std::map<std::string, api::HealthCheck>>("/v1/agent/checks");
+Result<std::vector<api::HealthCheck>> read_maintenance(const AgentClient& client, bool of_cluster) {
+  std::vector<api::HealthCheck> checks;
+  if (of_cluster) {
+    CONCLAVE_TRY_ASSIGN(checks,
+                        client.get<std::vector<api::HealthCheck>>("/v1/health/state/critical"));
+  } else {
+    const auto own = client.get<std::map<std::string, api::HealthCheck>>("/v1/agent/checks");
+    if (!own) return std::unexpected(own.error());
+    for (const auto& [id, check] : *own) checks.emplace_back(check).check_id = id;
+  }
+  std::erase_if(checks, [](const auto& check) { return !api::is_maintenance_id(check.check_id); });
+  return checks;
+}
+
+TableRows maintenance_rows(const std::vector<api::HealthCheck>& checks) {
+  TableRows rows = {{"Node", "Instance", "Reason", "Enabled"}};
+  for (const api::HealthCheck& check : checks) {
+    std::string author = api::is_drain(check) ? "by conclave run" : check.output;
+    if (author.starts_with(api::maintenance_output_prefix))
+      author.erase(0, api::maintenance_output_prefix.size());
+    rows.push_back({check.node, check.service_id.empty() ? "(all)" : check.service_id,
+                    api::is_drain(check) ? "draining" : text_cell(check.notes),
+                    text_cell(std::move(author))});
+  }
+  return rows;
+}
+
+Result<int> list_maintenance(const Invocation& call, const AgentClient& client) {
+  const bool of_cluster = call.flags.is_on("all");
+  const auto checks = read_maintenance(client, of_cluster);
   if (!checks) return fail("Error getting checks", checks.error());
-  for (const auto& [id, check] : *checks) {
-    if (id == node_check) {
-      terminal.out << "Node:\n  Name:   " << printable(check.node) << "\n";
-    } else if (id.starts_with(service_check_prefix)) {
-      terminal.out << "Service:\n  ID:     " << printable(check.service_id) << "\n";
+  if (of_cluster || call.wants_json() || call.terminal.shows_own_name()) {
+    print_list(call, api::to_json(*checks), maintenance_rows(*checks));
+    if (!of_cluster && !call.wants_json()) call.err << "Add -all to list the other nodes too.\n";
+    return exit_ok;
+  }
+  // Programs parse this layout, which is Consul's.
+  for (const api::HealthCheck& check : *checks) {
+    if (check.check_id == api::node_maintenance_id) {
+      call.out << "Node:\n  Name:   " << printable(check.node) << "\n";
     } else {
-      continue;
+      call.out << "Service:\n  ID:     " << printable(check.service_id) << "\n";
     }
-    terminal.out << "  Reason: " << printable(check.notes) << "\n\n";
+    call.out << "  Reason: " << printable(check.notes) << "\n\n";
   }
   return exit_ok;
 }
@@ -51,28 +95,72 @@ bool has_agentless_checks(const AgentClient& client) {
          });
 }
 
-Result<int> change(Terminal& terminal, const AgentClient& client, const ParsedFlags& flags) {
-  const bool enable = flags.is_on("enable");
-  const std::string service = flags.text("service");
-  std::vector<AgentClient::Query> query = {{"enable", enable ? "true" : "false"}};
-  if (enable) query.push_back({"reason", flags.text("reason")});
+std::vector<AgentClient::Query> maintenance_query(const Invocation& call) {
+  if (!call.flags.is_on("enable")) return {{"enable", "false"}};
+  std::vector<AgentClient::Query> query = {{"enable", "true"},
+                                           {"reason", call.flags.text("reason")}};
+  const auto& variable = call.terminal.environment;
+  if (!call.terminal.is_consul)
+    query.push_back({"by", variable("SUDO_USER").value_or(variable("USER").value_or(""))});
+  return query;
+}
+
+Result<void> change_on_agent(const Invocation& call, const AgentClient& client) {
+  const bool enable = call.flags.is_on("enable");
+  const std::string service = call.flags.text("service");
   const std::string path = service.empty()
                                ? "/v1/agent/maintenance"
                                : "/v1/agent/service/maintenance/" + escape_path(service);
-  const std::string_view what = service.empty() ? "node" : "service";
   if (enable && service.empty() && has_agentless_checks(client)) {
-    terminal.err << "Warning: this affects only the server's own node. Services without an agent "
-                    "keep their traffic; take each out with -service ID.\n";
+    call.err << "Warning: this affects only the server's own node. Services without an agent "
+                "keep their traffic; take each out with -service ID.\n";
   }
-  const auto done = client.expect_ok("PUT", path, std::move(query));
+  const auto done = client.expect_ok("PUT", path, maintenance_query(call));
+  if (done) return {};
+  const auto advice = [&](const api::ServiceEntry& instance) {
+    return "Name the node: " + api::maintenance_command(enable, instance.node.node, service);
+  };
+  return std::unexpected(naming_other_nodes(client, service, done.error(), advice));
+}
+
+bool is_agent_of(const AgentClient& client, const std::string& node) {
+  const auto name = client.node_name();
+  return name && equal_ignoring_case(*name, node);
+}
+
+Result<void> change_in_catalog(const Invocation& call, const AgentClient& client) {
+  const std::string node = call.flags.text("node");
+  std::vector<AgentClient::Query> query = maintenance_query(call);
+  if (call.flags.value("service")) query.push_back({"service", call.flags.text("service")});
+  const auto done =
+      client.call_ok("PUT", "/v1/catalog/maintenance/" + escape_path(node), std::move(query));
   if (!done) {
-    return fail(fmt::format("Error {} {} maintenance", enable ? "enabling" : "disabling", what),
+    // On the node itself, the agent needs no servers, and root needs no token.
+    const bool agent_may_help = lacks_permission(done.error()) || !is_rejection(done.error());
+    if (agent_may_help && call.flags.text("datacenter").empty() && is_agent_of(client, node))
+      return change_on_agent(call, client);
+    return std::unexpected(done.error());
+  }
+  if (const std::string_view warning = done->header("x-conclave-warning"); !warning.empty())
+    call.err << "Warning: " << printable(warning) << "\n";
+  return {};
+}
+
+Result<int> change(const Invocation& call, const AgentClient& client) {
+  const bool enable = call.flags.is_on("enable");
+  const std::string node = call.flags.text("node");
+  const std::string service = call.flags.text("service");
+  const auto done = node.empty() ? change_on_agent(call, client) : change_in_catalog(call, client);
+  if (!done) {
+    return fail(fmt::format("Error {} {} maintenance", enable ? "enabling" : "disabling",
+                            service.empty() ? "node" : "service"),
                 done.error());
   }
-  terminal.out << (service.empty() ? "Node" : "Service") << " maintenance is now "
-               << (enable ? "enabled" : "disabled");
-  if (!service.empty()) terminal.out << " for \"" << service << "\"";
-  terminal.out << "\n";
+  call.out << (service.empty() ? "Node" : "Service") << " maintenance is now "
+           << (enable ? "enabled" : "disabled");
+  if (!service.empty()) call.out << " for \"" << service << "\"";
+  if (!node.empty()) call.out << " on " << node;
+  call.out << "\n";
   return exit_ok;
 }
 
@@ -81,25 +169,29 @@ Result<int> run_maint(const Invocation& call) {
   if (!wrong.empty()) return refuse(std::string(wrong));
   const AgentClient client = call.client().as_host_owner().with_timeout(maint_timeout);
   const bool changing = call.flags.is_on("enable") || call.flags.is_on("disable");
-  if (changing) return change(call.terminal, client, call.flags);
-  return list_maintenance(call.terminal, client);
+  if (changing) return change(call, client);
+  return list_maintenance(call, client);
 }
 
 const DeclaredCommand maint_command({
     .name = "maint",
-    .summary = "Put the node or a service into maintenance mode",
+    .summary = "Put a node or a service into maintenance mode",
     .help = R"(
-  Puts the agent's node, or one of its services, into maintenance mode and back. In maintenance it
-  has a critical check, so queries for healthy instances leave it out, also after a restart of the
-  agent. Without flags the command lists what is in maintenance, and why.
+  Takes a node or one instance out of traffic, and brings it back. That is the agent's own node,
+  unless -node names another. Maintenance survives restarts, and -disable ends it wherever it began.
+  Without -enable or -disable, the command lists what is in maintenance, why, and who enabled it.
 
       $ conclave maint -enable -reason "new disk"  # as root
       $ conclave maint -enable -service web-1 -reason "deploying 2.4"
-      $ conclave maint -disable -service web-1)",
+      $ conclave maint -all
+      $ conclave maint -disable -node app-1 -service web-1)",
     .flags = {{"enable", true, "enable maintenance mode"},
               {"disable", true, "disable maintenance mode"},
               {"reason", false, "reason for the maintenance; requires -enable"},
-              {"service", false, "ID of one service, instead of the whole node"}},
+              {"service", false, "ID of one service, instead of the whole node"},
+              {"node", false, "name of any node in the catalog [the agent's own]"},
+              {"all", true, "list the whole cluster, instead of the agent's node"},
+              format_flag()},
     .run = run_maint,
 });
 

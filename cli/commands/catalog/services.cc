@@ -6,11 +6,14 @@
 #include "api/codec/writer.h"
 #include "api/formats/hcl/document.h"
 #include "api/model/agent_service.h"
+#include "api/model/agentless.h"
 #include "api/model/instance_rules.h"
+#include "api/model/maintenance.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "cli/agent/config/definitions.h"
 #include "cli/agent/config/read_files.h"
+#include "cli/commands/catalog/other_nodes.h"
 #include "cli/commands/catalog/service_flags.h"
 #include "cli/commands/command.h"
 #include "cli/commands/data_argument.h"
@@ -221,6 +224,18 @@ const DeclaredCommand services_register_command({
     .run = run_services_register,
 });
 
+std::string where_to_deregister(const api::ServiceEntry& instance) {
+  const std::string& node = instance.node.node;
+  if (node == api::agentless_node) return "Run this command on a server.";
+  const bool has_agent = std::ranges::any_of(instance.checks, [](const api::HealthCheck& check) {
+    return check.check_id == "serfHealth";
+  });
+  return fmt::format("{}, or take the instance out of traffic from here: {}",
+                     has_agent ? "Run this command there"
+                               : "That node has no agent, so use PUT /v1/catalog/deregister",
+                     api::maintenance_command(true, node, instance.service.id));
+}
+
 Result<int> run_services_deregister(const Invocation& call) {
   const auto& files = call.arguments;
   const std::string id = call.flags.text("id");
@@ -240,7 +255,10 @@ Result<int> run_services_deregister(const Invocation& call) {
   for (const std::string& one : ids) {
     const auto done =
         call.client().expect_ok("PUT", "/v1/agent/service/deregister/" + escape_path(one));
-    if (!done) return fail(fmt::format("Error deregistering service \"{}\"", one), done.error());
+    if (!done) {
+      return fail(fmt::format("Error deregistering service \"{}\"", one),
+                  naming_other_nodes(call.client(), one, done.error(), where_to_deregister));
+    }
     call.out << "Deregistered service: " << printable(one) << "\n";
   }
   return exit_ok;

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "api/model/agentless.h"
+#include "api/model/maintenance.h"
 #include "api/query/routing.h"
 #include "api/rest/unusable_fields.h"
 #include "base/core/host_port.h"
@@ -122,8 +123,6 @@ std::string explain_traffic(const std::vector<api::ServiceEntry>& instances) {
 }
 
 constexpr std::string_view agent_check = "serfHealth";
-constexpr std::string_view node_maintenance = "_node_maintenance";
-constexpr std::string_view service_maintenance = "_service_maintenance:";
 /// Limits on the checks, bytes of check output, and events shown.
 constexpr std::size_t explained_checks_max = 5;
 constexpr std::size_t explained_output_max = 240;
@@ -219,16 +218,13 @@ std::string explain_check(const api::HealthCheck& check, const std::string& whos
   if (check.check_id == agent_check) {
     return fmt::format("The agent on {} is unreachable{}.", printable(check.node), when);
   }
-  const bool is_for_service = check.check_id.starts_with(service_maintenance);
-  if (is_for_service && check.notes.starts_with(api::drain_reason_prefix))
+  if (api::is_drain(check))
     return fmt::format("{} is draining{}: `conclave run` is stopping its process.", whose, when);
-  if (is_for_service || check.check_id == node_maintenance) {
-    const std::string command =
-        is_for_service ? " -service=" + shell_word(check.service_id) : std::string();
-    return fmt::format(
-        "{} is in maintenance mode{}: \"{}\". To end it, run `conclave maint -disable{}` on {}.",
-        whose, when, printable(check.notes), command,
-        check.node == api::agentless_node ? "any server" : printable(check.node));
+  if (api::is_maintenance_id(check.check_id)) {
+    return fmt::format("{} is in maintenance mode{}: \"{}\". {}To end it, run `{}`.", whose, when,
+                       printable(check.notes),
+                       check.output.empty() ? "" : printable(check.output) + ". ",
+                       api::maintenance_command(false, check.node, check.service_id));
   }
   const std::string& name = check.name.empty() ? check.check_id : check.name;
   const bool is_failing = check.status == "critical";

@@ -6,6 +6,7 @@
 #include <set>
 #include <string_view>
 
+#include "api/model/maintenance.h"
 #include "api/model/once.h"
 #include "api/query/routing.h"
 #include "base/core/text.h"
@@ -43,7 +44,9 @@ FailingCheck failing_check(const api::HealthCheck& check) {
   return {.node = check.node,
           .name = check.name.empty() ? check.check_id : check.name,
           .output = std::string(output.substr(0, length)),
-          .maintenance_of = is_maintenance(check) ? std::optional(check.service_id) : std::nullopt};
+          .maintenance_of = is_maintenance(check) && !api::is_drain(check)
+                                ? std::optional(check.service_id)
+                                : std::nullopt};
 }
 
 void scan_members(const ReadRows& rows, StateFacts& facts) {

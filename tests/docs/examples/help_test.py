@@ -35,6 +35,7 @@ VALUES = {
     r"\b(123|4711)\b|-10m": f"$({INDEX})",
     r"\b17$": "$(conclave queue put web/mails a)",
     r"=[13]0s": "=5s",
+    "-node app-1": "-node $(hostname)",
     "conclave monitor": r"while sleep 1; do conclave reload >/dev/null; done & \g<0>",
     r"-all -wait=24h": "-all",
     r"(.*CONCLAVE_LOCK_FENCE.*)": r"conclave lock -fair web/deploy -- sh -c '\1'",

@@ -14,6 +14,8 @@ constexpr const char* self =
 using AgentCommands = Shell;
 
 TEST_F(AgentCommands, maint_says_what_it_did) {
+  environment_["USER"] = "root";
+  environment_["SUDO_USER"] = "alice";
   struct Case {
     Arguments arguments;
     std::string sentence;
@@ -22,13 +24,13 @@ TEST_F(AgentCommands, maint_says_what_it_did) {
   const Case cases[] = {
       {{"maint", "-enable", "-reason", "new disk"},
        "Node maintenance is now enabled\n",
-       "PUT http://127.0.0.1:8500/v1/agent/maintenance?enable=true&reason=new%20disk"},
+       "PUT http://127.0.0.1:8500/v1/agent/maintenance?enable=true&reason=new%20disk&by=alice"},
       {{"maint", "-disable"},
        "Node maintenance is now disabled\n",
        "PUT http://127.0.0.1:8500/v1/agent/maintenance?enable=false"},
       {{"maint", "-enable", "-service=web"},
        "Service maintenance is now enabled for \"web\"\n",
-       "PUT http://127.0.0.1:8500/v1/agent/service/maintenance/web?enable=true&reason="},
+       "PUT http://127.0.0.1:8500/v1/agent/service/maintenance/web?enable=true&reason=&by=alice"},
       {{"maint", "-disable", "-service=web"},
        "Service maintenance is now disabled for \"web\"\n",
        "PUT http://127.0.0.1:8500/v1/agent/service/maintenance/web?enable=false"},
@@ -55,6 +57,11 @@ TEST_F(AgentCommands, maint_refuses_flags_that_contradict_each_other) {
   EXPECT_EQ(err(), "Only one of -enable or -disable may be provided\n");
   EXPECT_EQ(run({"maint", "-reason=x"}), 1);
   EXPECT_EQ(err(), "Reason may only be provided with -enable\n");
+  EXPECT_EQ(run({"maint", "-node=a"}), 1);
+  EXPECT_EQ(run({"maint", "-disable", "-all"}), 1);
+  EXPECT_EQ(run({"maint", "-enable", "-node="}), 1);
+  EXPECT_EQ(run({"maint", "-enable", "-node=a", "-service="}), 1);
+  EXPECT_TRUE(all_asked_.empty());
   EXPECT_EQ(run({"maint", "-service=x"}), 1);
   EXPECT_EQ(err(), "Service requires either -enable or -disable\n");
   EXPECT_TRUE(all_asked_.empty());

@@ -103,7 +103,7 @@ TEST_F(WhyShell, maintenance_comes_with_its_reason_and_its_end) {
   EXPECT_EQ(run({"why", "web"}), 0);
   EXPECT_TRUE(
       out().contains("is in maintenance mode: \"new disk\". To end it, run `conclave maint "
-                     "-disable -service=web` on host-7."))
+                     "-disable -node=host-7 -service=web`."))
       << out();
 }
 

@@ -1,0 +1,20 @@
+#pragma once
+
+/// Says where a service ID is that the agent does not know. A command never acts there by itself,
+/// because hosts share IDs: a script that ran twice would hit another host's instance.
+
+#include <functional>
+#include <string>
+
+#include "api/model/catalog.h"
+#include "base/core/result.h"
+#include "cli/commands/client_flags.h"
+
+namespace conclave::cli {
+
+/// If `error` is ErrorCode::not_found and the catalog has the ID, returns an error that names its
+/// nodes, and ends with the `advice` for the first instance. Otherwise returns `error`.
+Error naming_other_nodes(const AgentClient& client, const std::string& id, Error error,
+                         const std::function<std::string(const api::ServiceEntry&)>& advice);
+
+}  // namespace conclave::cli
