@@ -66,7 +66,7 @@ std::string usage_text(const Command& command) {
                      command.synopsis, help_with_example_first(command));
 }
 
-/// Describes every flag. Completions, the man page and the manual read this through a pipe.
+/// Describes every flag. The man page and the manual read this through a pipe.
 std::string full_help_text(const Command& command) {
   std::string text = usage_text(command) + "\n";
   if (!command.flags.empty()) text += "\nFlags:\n\n" + describe_flags(command.flags);

@@ -9,6 +9,7 @@
 
 #include "base/core/similar.h"
 #include "cli/commands/command.h"
+#include "cli/commands/completion.h"
 
 namespace conclave::cli {
 namespace {
@@ -20,7 +21,7 @@ struct OverviewLine {
 
 constexpr OverviewLine everyday_commands[] = {
     {"agent", "Run an agent or a server"},
-    {"services", "Register and deregister services"},
+    {"services", "List, register and deregister services"},
     {"run", "Run a process as a service, and drain it before it stops"},
     {"catalog", "List nodes and services"},
     {"kv", "Read and write keys; show and undo their history"},
@@ -72,7 +73,7 @@ std::string lines_by_task(std::span<const OverviewLine> sorted, std::size_t widt
 /// The list of commands that `--help` prints.
 /// Lists the commands that begin with `group` ("kv "; "" = all), in the order of tasks. The list
 /// of all commands is too long for a screen, so there it has families instead. A pipe gets every
-/// command, because shell completions and the man page are built from that.
+/// command, because the man page and the manual are built from that.
 std::string overview(std::span<const Command> commands, std::string_view program,
                      std::string_view group, bool is_screen) {
   const std::string usage =
@@ -136,6 +137,8 @@ int dispatch(std::span<const Command> commands, std::string_view program, Termin
     return exit_usage;
   }
   const std::string& first = arguments.front();
+  if (first == "__complete")
+    return complete_words(commands, terminal, std::span(arguments).subspan(1));
   if (is_help(first) && arguments.size() > 1 && !is_help(arguments[1])) {
     // `--help members` is `members --help`.
     Arguments turned(arguments.begin() + 1, arguments.end());

@@ -1,38 +1,26 @@
 # Completion of conclave for bash. Put it into /usr/share/bash-completion/completions/conclave, or
-# source it from ~/.bashrc. Commands and flags are read from the program's own help, so they are
-# those of the version that is installed.
+# source it from ~/.bashrc. The program itself lists its commands, flags and the cluster's names.
 
-_conclave_commands() {  # program: every command, one a line
-  "$1" -h 2>/dev/null | sed -n 's/^    \([a-z][a-z -]*[a-z]\)  .*/\1/p'
-}
-
-_conclave_flags() {  # program command...: its flags; those with a value end in "="
-  "$@" -h 2>/dev/null | sed -n 's/^  \(-[a-z0-9-]*\)\(=\{0,1\}\).*/\1\2/p'
-}
-
-_conclave() {
-  local program=$1 word=${COMP_WORDS[COMP_CWORD]} path='' index part
-  COMPREPLY=()
-  for ((index = 1; index < COMP_CWORD; index++)); do
-    part=${COMP_WORDS[index]}
-    [[ $part == -* ]] && break
-    # What follows a command of this name is its own affair.
-    if _conclave_commands "$program" | grep -qx -- "${path}${part}" &&
-      ! _conclave_commands "$program" | grep -q -- "^${path}${part} "; then
-      path+=$part
-      if [[ $word == -* ]]; then
-        # shellcheck disable=SC2086  # a command is one word or two
-        mapfile -t COMPREPLY < <(compgen -W "$(_conclave_flags "$program" $path)" -- "$word")
-        [[ ${COMPREPLY[0]-} == *= ]] && compopt -o nospace
-      else
-        compopt -o default
-      fi
-      return
-    fi
-    path+="$part "
+_conclave() {  # program, the text that a completion replaces
+  local line=${COMP_LINE:0:COMP_POINT} words=() part space found
+  # bash also splits at "=" and ":". Parts with no space between them are one word.
+  for part in "${COMP_WORDS[@]:0:COMP_CWORD+1}"; do
+    space=${line%%[![:space:]]*}
+    line=${line:${#space}}
+    if [[ $space || ${#words[@]} == 0 ]]; then words+=(''); fi
+    words[-1]+=${line:0:${#part}}
+    line=${line:${#part}}
   done
-  mapfile -t COMPREPLY < <(compgen -W "$(_conclave_commands "$program" |
-    sed -n "s/^${path}\([^ ]*\).*/\1/p" | sort -u)" -- "$word")
+  words=("${words[@]//[\"\']/}")
+  words=("${words[@]/#\~\//$HOME/}")
+  COMPREPLY=()
+  if ! found=$("${words[0]}" __complete "${words[@]:1}" 2>/dev/null </dev/null); then
+    compopt -o default
+  elif [[ $found ]]; then
+    mapfile -t COMPREPLY <<<"$found"
+    COMPREPLY=("${COMPREPLY[@]#"${words[-1]%"$2"}"}")
+    if [[ $found == *= ]]; then compopt -o nospace; fi
+  fi
 }
 
 complete -F _conclave conclave

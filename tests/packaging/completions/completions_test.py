@@ -7,9 +7,13 @@ import pty
 import re
 import shlex
 import shutil
+import socket
 import subprocess
 import tempfile
 import unittest
+
+from server_process import ServerProcess
+from waiting import DEADLINE_S, eventually_equal
 
 BINARY = pathlib.Path(os.environ["CONCLAVE_BINARY"])
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -19,6 +23,7 @@ BASH = """
 source {file}
 compopt() {{ [[ $* == *default* ]] && echo FILES; }}
 COMP_WORDS=({words}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1))
+COMP_LINE={line}; COMP_POINT=${{#COMP_LINE}}
 _conclave "${{COMP_WORDS[0]}}" "${{COMP_WORDS[COMP_CWORD]}}"
 printf '%s\\n' "${{COMPREPLY[@]}}"
 """
@@ -85,13 +90,16 @@ class Completions(unittest.TestCase):
             self.skipTest(f"{program} is not installed (scripts/deps ci installs it)")
         ran = subprocess.run(
             [program, *arguments], capture_output=True, text=True, check=False, cwd=self.folder,
+            timeout=DEADLINE_S,
             env={"PATH": f"{self.folder}:{os.environ['PATH']}", "HOME": str(self.folder)})
         self.assertEqual(ran.stderr, "")
         return {line.split("\t")[0] for line in ran.stdout.splitlines() if line}
 
     def bash(self, *words):
+        parts = [part for word in words for part in re.split("([=:])", word)]
         return self.shell("bash", "--norc", "-c", BASH.format(
-            file=COMPLETIONS / "conclave.bash", words=shlex.join(words)))
+            file=COMPLETIONS / "conclave.bash", words=shlex.join(parts),
+            line=shlex.quote(" ".join(words))))
 
     def zsh(self, *words):
         return self.shell("zsh", "-f", "-c", ZSH.format(
@@ -115,6 +123,24 @@ class Completions(unittest.TestCase):
         for command in ("kv get", "lock", "members", "import etcd"):
             self.assertEqual(complete("conclave", *command.split(), "-"), flags_of(command))
         self.assertEqual(complete("conclave", "kv", "get", "-recu"), {"-recurse"})
+        self.assertEqual(complete("conclave", "version", "-format", ""), {"json", "pretty"})
+
+    def test_names_come_from_the_agent_on_the_command_line(self):
+        server = self.enterContext(ServerProcess(dev=True))
+        server.put("/v1/lock/db:main?ttl=1h")
+        words = ("conclave", "lock", f"-http-addr={server.address}", "-with=db:m")
+        # bash replaces only the text after the colon.
+        eventually_equal(lambda: self.bash(*words), {"main"})
+        eventually_equal(lambda: self.zsh(*words), {"-with=db:main"})
+        eventually_equal(lambda: self.fish(*words), {"-with=db:main"})
+        self.assertEqual(self.bash(*words, "name", "--", ""), {"FILES"})
+
+    def test_an_agent_that_hangs_or_is_down_gives_no_names_and_no_error(self):
+        with socket.create_server(("127.0.0.1", 0)) as mute:
+            words = ("conclave", "why", f"-http-addr=127.0.0.1:{mute.getsockname()[1]}", "")
+            self.assertEqual(self.bash(*words), set())
+        for complete in (self.bash, self.zsh, self.fish):
+            self.assertEqual(complete(*words), set())
 
     def test_bash(self):
         self.check(self.bash)
