@@ -120,9 +120,11 @@ Result<int> run_version(const Invocation& call) {
         compatible_version, source_commit(), conclave_version);
     return exit_ok;
   }
-  call.out << "Consul v" << compatible_version << "\n"
-           << "Conclave v" << conclave_version << "\n";
+  const bool is_own = call.terminal.shows_own_name();
+  if (!is_own) call.out << "Consul v" << compatible_version << "\n";
+  call.out << "Conclave v" << conclave_version << "\n";
   if (!source_commit().empty()) call.out << "Revision " << source_commit() << "\n";
+  if (is_own) call.out << "Serves the API of Consul v" << compatible_version << "\n";
   return exit_ok;
 }
 
@@ -130,8 +132,8 @@ const DeclaredCommand version_command({
     .name = "version",
     .summary = "Print the version",
     .help = R"(
-  Prints the version of Consul whose API is served, Conclave's own, and the commit that it was
-  built from. No agent is needed.)",
+  Prints Conclave's release, the commit that it was built from, and the version of Consul whose API
+  it serves. Through a pipe, Consul's version comes first, as scripts expect. No agent is needed.)",
     .flags = {format_flag("Unknown format: {value}, must be one of: json|pretty")},
     .arguments = any_arguments,
     .needs_client = false,

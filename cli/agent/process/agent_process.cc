@@ -23,6 +23,7 @@
 #include "cli/agent/process/agent_part.h"
 #include "cli/agent/process/data_dir.h"
 #include "cli/agent/process/dns_part.h"
+#include "cli/agent/process/greeting.h"
 #include "cli/agent/process/grpc_listeners.h"
 #include "cli/agent/process/host_interfaces.h"
 #include "cli/agent/process/listeners.h"
@@ -68,6 +69,7 @@ class AgentProcess {
       : config_(std::move(config)),
         load_(std::move(load)),
         is_screen_(terminal.is_screen),
+        shows_own_name_(terminal.shows_own_name()),
         signals_(main_.context(), SIGINT, SIGTERM, SIGHUP),
         deadline_(ShutdownDeadline::start(shutdown_max + config_.leave_drain_time)) {}
 
@@ -99,6 +101,7 @@ class AgentProcess {
   AgentConfig config_;
   const LoadConfig load_;
   const bool is_screen_;  ///< If false, a script may be waiting for the lines that Consul prints.
+  const bool shows_own_name_;
   Metrics metrics_;
   const Clock& clock_ = system_clock();
   std::unique_ptr<api::AuditLog> audit_;
@@ -242,6 +245,10 @@ Result<void> AgentProcess::begin() {
 
 /// With log_json all output must be JSON.
 void AgentProcess::announce() {
+  if (shows_own_name_ && !config_.log_json) {
+    print_beside_log(greeting(config_, identity_, listeners_->places()));
+    return;
+  }
   const std::string facts = banner(config_, identity_, listeners_->places());
   if (!config_.log_json) {
     const std::string running =

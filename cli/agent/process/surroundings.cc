@@ -81,6 +81,13 @@ std::string web_interface_line(const AgentConfig& config,
   return "The web interface needs a TCP port: set ports.http or ports.https.";
 }
 
+std::string_view protocol_label(const ListeningPlace& place) {
+  constexpr const char* names[][2] = {
+      {"HTTP", "HTTPS"}, {"etcd", "etcd with TLS"}, {"ZooKeeper", "ZooKeeper with TLS"},
+      {"Metrics", ""},   {"etcd metrics", ""},      {"gRPC", "gRPC with TLS"}};
+  return names[static_cast<std::size_t>(place.protocol)][place.tls ? 1 : 0];
+}
+
 std::string banner(const AgentConfig& config, const Identity& identity,
                    const std::vector<ListeningPlace>& places) {
   std::string text;
@@ -100,12 +107,7 @@ std::string banner(const AgentConfig& config, const Identity& identity,
                                    config.ports.serf_wan));
   line("Data", identity.data_dir + (config.dev ? " (removed on exit)" : ""));
   for (const ListeningPlace& place : places) {
-    constexpr const char* names[][2] = {
-        {"HTTP", "HTTPS"}, {"etcd", "etcd with TLS"}, {"ZooKeeper", "ZooKeeper with TLS"},
-        {"Metrics", ""},   {"etcd metrics", ""},      {"gRPC", "gRPC with TLS"}};
-    line("Listening",
-         fmt::format("{} on {}", names[static_cast<std::size_t>(place.protocol)][place.tls ? 1 : 0],
-                     place.address));
+    line("Listening", fmt::format("{} on {}", protocol_label(place), place.address));
   }
   return text;
 }

@@ -46,6 +46,9 @@ struct ListeningPlace {
   Protocol protocol = Protocol::http;
 };
 
+/// Returns a name such as "HTTPS" or "etcd with TLS".
+std::string_view protocol_label(const ListeningPlace& place);
+
 /// The lines that an agent prints at the start: what it is and where it listens.
 std::string banner(const AgentConfig& config, const Identity& identity,
                    const std::vector<ListeningPlace>& places);

@@ -68,6 +68,7 @@ class FirstStartTest(unittest.TestCase):
     def test_scripts_run_builds_and_starts_a_server(self):
         log = self.start_and_stop("trial")
         self.assertRegex(log, "not optimised.*scripts/run --release")
+        self.assertRegex(log, r"(?s)This is Conclave v\d.*Starting Consul agent")
         self.assertRegex(log, f"etcd.* on 127.0.0.1:{self.etcd}")
         self.assertRegex(log, f"ZooKeeper.* on 127.0.0.1:{self.zookeeper}")
 

@@ -3,7 +3,6 @@
 Oracle: Consul's documentation of http_config, limits and unix_sockets.
 """
 
-import itertools
 import os
 import pathlib
 import re
@@ -97,19 +96,6 @@ class Options(unittest.TestCase):
 
 class Words(unittest.TestCase):
     """What scripts look for in the output."""
-
-    def test_a_terminal_is_greeted_with_the_address_of_the_web_interface(self):
-        server = ServerProcess(arguments=["-ui", "-client", "0.0.0.0"])
-        self.addCleanup(server.close)
-        screen, terminal = os.openpty()
-        with open(screen, encoding="utf-8") as lines:
-            server.start(wait=False, stdout=terminal)
-            os.close(terminal)
-            greeting = list(itertools.islice((line for line in lines if "==>" in line), 2))
-            server.kill()
-        self.assertEqual(greeting, [
-            "==> Starting Conclave...\n",
-            f"==> Conclave is running. Web interface: http://{server.address}/ui/\n"])
 
     def test_banner_and_log_lines(self):
         server = ServerProcess({"ae_interval": "1m"}).start()

@@ -14,3 +14,4 @@ conclave_process_test(NAME platform_hangs SCRIPT hangs_test.py ISOLATED NEEDS hu
 conclave_process_test(NAME platform_hung_state SCRIPT hung_state_test.py)
 conclave_process_test(NAME platform_ipv6_only SCRIPT ipv6_only_test.py OWN_NETWORK)
 conclave_process_test(NAME platform_outputs SCRIPT outputs_test.py ISOLATED)
+conclave_process_test(NAME platform_own_name SCRIPT own_name_test.py)
