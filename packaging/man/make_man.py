@@ -4,6 +4,7 @@
   make_man.py [emulator...] <conclave binary>  > conclave.1
 """
 
+import json
 import re
 import subprocess
 import sys
@@ -16,6 +17,8 @@ Servers can also serve the clients of etcd and ZooKeeper. A cluster has one, thr
 requests to an agent. Flags take one or two dashes, and a value follows \\fB=\\fR or a space.
 """
 
+COMMON_HEADING = "\nFlags for connecting to the agent:\n"
+
 FILES = """\
 .SH FILES
 .TP
@@ -26,11 +29,17 @@ configuration files, read in name order
 persistent state
 .SH ENVIRONMENT
 .TP
-.B CONSUL_HTTP_ADDR
+.B CONCLAVE_HTTP_ADDR
 address of the agent that commands connect to [127.0.0.1:8500]
+.TP
+.B CONCLAVE_HTTP_TOKEN_FILE
+file with the token of commands
+.PP
+COMMON FLAGS names more variables. A flag overrides its variable. If CONCLAVE_\\fIX\\fR is unset or
+empty, CONSUL_\\fIX\\fR takes its place. Programs that were written for Consul read only the latter.
 .SH SEE ALSO
 .I /usr/share/doc/conclave
-documents the configuration keys, the HTTP API and operating procedures. \
+documents the configuration keys, the HTTP API and operating procedures.
 .BR systemctl (1)
 starts
 .B conclave-server
@@ -60,12 +69,17 @@ def escape(text: str) -> str:
 
 def section_of(text: str) -> str:
     """The help of one command as roff: paragraphs, examples, flags."""
+    own, has_common, _ = text.partition(COMMON_HEADING)
+    usage, _, rest = own.partition("\n")
+    return (".B " + escape(usage.removeprefix("Usage: ")) + "\n" + roff_of(rest)
+            + (".PP\nIt takes the COMMON FLAGS.\n" if has_common else ""))
+
+
+def roff_of(text: str) -> str:
     out = []
-    usage, _, rest = text.partition("\n")
-    out.append(".B " + escape(usage.removeprefix("Usage: ")) + "\n")
     flag_open = False
     paragraph_next = True
-    for line in rest.splitlines():
+    for line in text.splitlines():
         flag = re.match(r"  (-[\w-]+)(=<value>)?$", line)
         if flag:
             value = "=\\fIvalue\\fR" if flag.group(2) else ""
@@ -92,12 +106,14 @@ def section_of(text: str) -> str:
 
 def page(binary: list[str]) -> str:
     """The whole page."""
-    version = subprocess.run([*binary, "version"], capture_output=True, text=True,
-                             check=True).stdout.splitlines()[0]
-    out = [f'.TH CONCLAVE 1 "" "{escape(version)}" "User Commands"\n',
+    version = json.loads(subprocess.check_output([*binary, "version", "-format=json"]))["Conclave"]
+    common = help_of(binary, "kv", "get").partition(COMMON_HEADING)[2]
+    out = [f'.TH CONCLAVE 1 "" "Conclave {escape(version)}" "User Commands"\n',
            ".SH NAME\nconclave \\- service discovery and distributed locks\n",
            ".SH SYNOPSIS\n.B conclave\n.I command\n[\\fIflags\\fR] [\\fIarguments\\fR]\n",
-           ".SH DESCRIPTION\n", INTRODUCTION, ".SH COMMANDS\n"]
+           ".SH DESCRIPTION\n", INTRODUCTION,
+           ".SH COMMON FLAGS\nEvery command that talks to an agent takes these flags.\n",
+           roff_of(common), ".SH COMMANDS\n"]
     for name, _ in commands_of(help_of(binary)):
         out.append(f'.SS "{escape(name)}"\n')
         out.append(section_of(help_of(binary, *name.split())))

@@ -167,12 +167,21 @@ class ManPage(unittest.TestCase):
         sections = dict(re.findall(r'^\.SS "([^"]+)"\n(.*?)(?=^\.SS|^\.SH)', self.page,
                                    re.MULTILINE | re.DOTALL))
         self.assertEqual([name.replace("\\-", "-") for name in sections], commands)
-        for name, section in sections.items():
+        common = self.page.split(".SH COMMON FLAGS")[1].split(".SH")[0]
+        for name, own in sections.items():
+            section = own.replace("It takes the COMMON FLAGS.", common)
             shown = run(BINARY, *name.replace("\\-", "-").split(), "-h")
             flags = re.findall(r"^  (-[\w-]+)(?:=<value>)?$", shown.stdout + shown.stderr,
                                re.MULTILINE)
             found = re.findall(r"^\\fB(\\-.*?)\\fR", section, re.MULTILINE)
             self.assertEqual([flag.replace("\\-", "-") for flag in found], flags, name)
+
+    def test_common_flags_appear_once(self):
+        self.assertEqual(self.page.count("address of the agent [127.0.0.1:8500]"), 1)
+
+    def test_the_footer_has_our_release_and_no_macro_is_inside_a_line(self):
+        self.assertRegex(self.page, r'^\.TH CONCLAVE 1 "" "Conclave \d')
+        self.assertNotRegex(self.page, r" \.(B|BR|I) ")
 
     def test_it_is_roff_without_faults(self):
         if shutil.which("groff") is None:
