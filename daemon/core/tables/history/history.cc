@@ -6,6 +6,7 @@
 
 #include "api/model/stored_fields.h"
 #include "base/core/bytes.h"
+#include "base/core/utc.h"
 #include "daemon/core/tables/history/catalog_versions.h"
 #include "daemon/core/tables/history/legacy_catalog.h"
 #include "daemon/core/tables/key.h"
@@ -224,10 +225,17 @@ Result<std::uint64_t> History::revision_at(std::uint64_t unix_ms) const {
   const auto oldest = next_change_ms(rows(), floor_ + 1);
   const auto trimmed = read_row<HistoryFloor>(rows_, table_key(Table::history_floor));
   const bool knows_floor = trimmed && trimmed->revision == floor_;
-  if (unix_ms < std::min(knows_floor ? trimmed->time_ms : floor_ms_, oldest.value_or(UINT64_MAX))) {
-    return fail(ErrorCode::bad_request, Reason::compacted,
-                "the history at that time has been compacted: the oldest available revision is " +
-                    std::to_string(floor_));
+  const std::uint64_t earliest_ms =
+      std::min(knows_floor ? trimmed->time_ms : floor_ms_, oldest.value_or(UINT64_MAX));
+  if (unix_ms < earliest_ms) {
+    const std::string start =
+        earliest_ms == UINT64_MAX
+            ? "has no changes yet"
+            : "reaches back only to " +
+                  format_utc(std::chrono::milliseconds(static_cast<std::int64_t>(earliest_ms)));
+    return fail(
+        ErrorCode::bad_request, Reason::compacted,
+        "the history " + start + ": the oldest available revision is " + std::to_string(floor_));
   }
   // The first revision after `unix_ms` lies in [low, high].
   std::uint64_t low = floor_ + 1;
