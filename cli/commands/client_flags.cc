@@ -52,9 +52,15 @@ ErrorCode code_of_status(int status, Reason reason, Retries retries) {
 Error error_of_response(const api::ClientResponse& response, Retries retries) {
   const std::string_view body = trim_spaces(response.body);
   const Reason reason = api::reason_of(response.header("x-conclave-reason"), body);
-  return {code_of_status(response.status, reason, retries),
-          fmt::format("Unexpected response code: {} ({})", response.status, printable(body)),
-          reason};
+  // Like Consul, a node gives no reason when it rejects such a path.
+  const std::string_view hint =
+      response.status == 400 && body.empty()
+          ? ". Check the key or name for a tab or another unprintable character"
+          : "";
+  return {
+      code_of_status(response.status, reason, retries),
+      fmt::format("Unexpected response code: {} ({}){}", response.status, printable(body), hint),
+      reason};
 }
 
 /// Returns CONCLAVE_`name`, or CONSUL_`name` if the former is unset or empty.

@@ -18,6 +18,11 @@ class KvErrors(unittest.TestCase):
         (earliest,) = re.findall(r"reaches back only to (\S+Z)", refused.stderr)
         self.assertEqual(self.server.run("kv", "get", "-recurse", "-at", earliest).stderr, "")
 
+    def test_a_tab_in_a_key_is_named_as_the_cause(self) -> None:
+        refused = self.server.run("kv", "put", "a\tb", "1")
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("a tab or another unprintable character", refused.stderr)
+
 
 if __name__ == "__main__":
     unittest.main()
