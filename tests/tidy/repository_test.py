@@ -96,6 +96,9 @@ class Repository(unittest.TestCase):
     def test_actors_are_it_in_docs_and_headers(self):
         self.expect_none(text_rules.pronouns(self.tree))
 
+    def test_texts_teach_our_own_variables(self):
+        self.expect_none(text_rules.consul_variables(self.tree))
+
     def test_nothing_is_marked_unfinished(self):
         self.expect_none(text_rules.unfinished(self.tree))
 

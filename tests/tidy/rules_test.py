@@ -49,6 +49,13 @@ class Rules(unittest.TestCase):
         for problem, part in zip(problems, parts):
             self.assertIn(part, problem)
 
+    def test_a_variable_of_consul_needs_a_reason(self):
+        tree = self.tree(files={
+            "cli/a.cc": 'refuse("set CONSUL_CACERT");\nenvironment("CONSUL_CACERT");\n',
+            "docs/a.md": "Consul's clients read CONSUL_HTTP_ADDR.\nSet `CONSUL_HTTP_TOKEN`.\n",
+            "docs/migrate/consul.md": "Set `CONSUL_HTTP_TOKEN`.\n"})
+        self.expect(text_rules.consul_variables(tree), "cli/a.cc:1", "docs/a.md:2")
+
 
 class SharedSupport(Rules):
     def test_only_the_shared_client_imports_an_http_library(self):

@@ -13,6 +13,11 @@ UNFINISHED = re.compile(r"\b(?:TO" + r"DO|FIX" + r"ME|XX" + r"X)\b")
 # The user consul is the one of the container image.
 MACHINE_PATH = re.compile(
     r"(?<![\w.])/(?:ro" + r"ot|ho" + r"me|wo" + r"rk|Us" + r"ers)/(?!consul\b)\w")
+# The variables that have both names. After a quote, the name is code that reads or sets one.
+CONSUL_VARIABLE = re.compile(
+    r'(?<!")CONSUL_((?:HTTP|GRPC|TLS)_\w+|CACERT|CAPATH|CLIENT_CERT|CLIENT_KEY|INDEX)')
+TEACHING = (".md", ".cc", ".py", ".go", ".json", ".hcl", ".service", "NOTES.txt")
+CONSUL_PAGES = ("tests/", "CHANGELOG.md", "docs/migrate/consul.md", "docs/reference/commands.md")
 EMPTY_NAMES = {"util", "utils", "common", "helper", "helpers", "misc", "manager"}
 TOP_LEVEL = {
     ".ci", ".clang-format", ".clang-tidy", ".gitignore", "ARCHITECTURE.md", "CHANGELOG.md",
@@ -61,6 +66,16 @@ def pronouns(tree):
         for number, line in enumerate(tree.text(path).splitlines(), 1):
             if re.search(r"\b(?:[Hh]e|him|[Hh]is)\b", line):
                 yield f'{path}:{number}: name the actor, then say "it"'
+
+
+def consul_variables(tree):
+    """The manual and the messages teach CONCLAVE_X. Consul's name needs its reason on the line."""
+    for path in tree.paths:
+        if path.startswith(CONSUL_PAGES) or not path.endswith(TEACHING):
+            continue
+        for number, line in enumerate(tree.text(path).splitlines(), 1):
+            if (found := CONSUL_VARIABLE.search(line)) and not re.search(r"(?<!-)Consul", line):
+                yield f"{path}:{number}: write CONCLAVE_{found[1]}, or say that it is for Consul"
 
 
 def unfinished(tree):
