@@ -104,6 +104,12 @@ Result<void> verify_backups(const Invocation& call) {
     call.out << fmt::format("Gap from {} to {}\n", format_utc(windows[i - 1].until),
                             format_utc(windows[i].from));
   }
+  if (checks_all && windows.size() > 1) {
+    call.out << "The changes of a gap are not in the destination, so its moments cannot be "
+                "restored.\nA gap follows a long outage of the storage, a restore, a restart of "
+                "all servers at once,\na correction of the clock, or the loss of an object. Other "
+                "moments are not affected.\n";
+  }
   if (!backups.shortfall.empty()) return refuse(backups.shortfall);
   if (has_damage)
     return refuse("some objects are damaged. Make a new snapshot with `conclave backup now`");

@@ -134,6 +134,8 @@ class StorageFaults(BackupTest):
         self.assertEqual(snapshots_in(self.storage)[:-1], [first])
         self.assertIn("gap", self.conclave("backup", "list", "-from",
                                            self.storage.destination).lower())
+        verified = self.conclave("backup", "verify", "-all", "-from", self.storage.destination)
+        self.assertRegex(verified, "(?s)Gap from .*outage of the storage")
         self.restore(self.storage, "-to", in_the_gap, code=1)
         self.assert_restores(self.storage, "n", "before", "-to", before)
         self.assert_restores(self.storage, "n", "after")
