@@ -28,6 +28,8 @@ export interface ApiResponse<T> {
   data: T;
   index: number;
   headers: Headers;
+  /** True if permissions hide entries, or may do so. */
+  isPartial: boolean;
 }
 
 export interface CallOptions {
@@ -87,6 +89,14 @@ export async function problemOf(response: Response): Promise<Problem> {
   return new Problem(response.status, (await response.text()).trim());
 }
 
+/** Servers tell only a request with a token that they left entries out, so that a stranger cannot
+ * probe for names. For other reads of the state, it follows from the default policy. */
+function isPartial({ headers }: Response): boolean {
+  if (headers.get('X-Consul-Results-Filtered-By-ACLs') === 'true') return true;
+  const deniesByDefault = headers.get('X-Consul-Default-ACL-Policy') === 'deny';
+  return !token.secret && deniesByDefault && headers.has('X-Consul-Index');
+}
+
 /** Sends a GET request and parses the JSON. `data` is null for a 404 that carries an index, which
  * means that the object does not exist but can be watched. */
 export async function ask<T>(path: string, options: CallOptions = {}): Promise<ApiResponse<T>> {
@@ -96,7 +106,7 @@ export async function ask<T>(path: string, options: CallOptions = {}): Promise<A
   if (!response.ok && !isMissing) throw await problemOf(response);
   const text = await response.text();
   const data = (isMissing || text === '' ? null : parseJson(text)) as T;
-  return { data, index, headers: response.headers };
+  return { data, index, headers: response.headers, isPartial: isPartial(response) };
 }
 
 /** Sends a write request. Returns the parsed JSON, or null if the response is empty. */

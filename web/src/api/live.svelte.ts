@@ -3,6 +3,7 @@
 import { untrack } from 'svelte';
 import { ask, Problem, type CallOptions } from './client';
 import { connection } from './connection.svelte';
+import { reportHidden } from './hidden.svelte';
 import { token } from './token.svelte';
 
 const waitSeconds = 55;
@@ -27,6 +28,7 @@ export class Live<T> {
   data = $state.raw<T>();
   problem = $state.raw<Problem>();
   headers = $state.raw<Headers>();
+  isPartial = $state(false);
   #path = '';
 
   get isLoading(): boolean {
@@ -38,6 +40,7 @@ export class Live<T> {
     if (path === this.#path) return;
     this.#path = path;
     this.data = undefined;
+    this.isPartial = false;
     this.problem = undefined;
   }
 
@@ -64,6 +67,7 @@ export class Live<T> {
         const leader = response.headers.get('X-Consul-KnownLeader');
         if (leader !== null) connection.leaderless = leader === 'false';
         this.problem = undefined;
+        this.isPartial = response.isPartial;
         if (!isSame || this.data === undefined) {
           this.headers = response.headers;
           this.data = response.data;
@@ -93,6 +97,7 @@ export class Live<T> {
  * sent while it returns undefined. */
 export function live<T>(path: () => string | undefined, options: LiveOptions = {}): Live<T> {
   const data = new Live<T>();
+  reportHidden(data);
   $effect(() => {
     const current = path();
     if (current === undefined || !connection.watched) return;

@@ -1,8 +1,11 @@
 <script lang="ts">
-  // Warns that the data shown may be stale.
+  // Warns that the data shown may be stale or incomplete.
   import { connection } from '../api/connection.svelte';
+  import { partialSources } from '../api/hidden.svelte';
+  import { token } from '../api/token.svelte';
   import { href } from '../state/address.svelte';
   import { duration, t } from '../texts/text.svelte';
+  import { panels } from './panels.svelte';
 
   let now = $state(Date.now());
   /** Milliseconds since the connection was lost. Outages under a second are not shown. */
@@ -26,6 +29,13 @@
       <p>{t('connection.leaderless')}</p>
       <a class="button" href={href(['overview'])}>{t('connection.servers')}</a>
     </div>
+  {:else if partialSources.size > 0}
+    <div class="banner quiet">
+      <p>{t(token.secret ? 'hidden.token' : 'hidden.anonymous')}</p>
+      <button onclick={() => panels.show('login')}>
+        {t(token.secret ? 'login.other' : 'login.open')}
+      </button>
+    </div>
   {/if}
 </div>
 
@@ -43,6 +53,10 @@
     border: 1px solid var(--warn);
     border-radius: var(--radius);
     background: var(--warn-ground);
+  }
+  .quiet {
+    border-color: var(--accent);
+    background: var(--accent-ground);
   }
   .bad {
     border-color: var(--bad);

@@ -5,6 +5,7 @@
   import type { Status } from '../api/types';
   import { address } from '../state/address.svelte';
   import { t } from '../texts/text.svelte';
+  import Absent from './Absent.svelte';
   import Filter from './Filter.svelte';
   import Loaded from './Loaded.svelte';
   import Note from './Note.svelte';
@@ -81,7 +82,7 @@
 <Loaded {from}>
   {#snippet children()}
     {#if isEmpty}
-      {@render none()}
+      <Absent {from}>{@render none()}</Absent>
     {:else if shown.length === 0}
       <Note
         title={t('common.nothing', {

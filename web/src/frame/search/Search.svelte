@@ -1,5 +1,6 @@
 <script lang="ts">
   // Finds pages and objects of every kind by a part of their name.
+  import { token } from '../../api/token.svelte';
   import { onDestroy, untrack } from 'svelte';
   import Dialog from '../../parts/Dialog.svelte';
   import { href } from '../../state/address.svelte';
@@ -119,7 +120,7 @@
   <p class="muted" role="status">
     {#if !text}{t('search.hint')}
     {:else if isWaiting || finder.pending > 0}{t('search.busy')}
-    {:else if found.length === 0}{t('search.none')}
+    {:else if found.length === 0}{t('search.none')} {token.isOn ? t('hidden.unmarked') : ''}
     {:else}{count(found.length, 'search.results')}{/if}
   </p>
   {#if text && finder.failed.length > 0}

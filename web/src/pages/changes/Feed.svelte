@@ -1,6 +1,7 @@
 <script lang="ts">
   // A live feed of all changes and their authors.
   import { changeKinds, changes, type Change, type ChangeKind } from '../../api/changes.svelte';
+  import { token } from '../../api/token.svelte';
   import By from '../../parts/By.svelte';
   import Expression from '../../parts/Expression.svelte';
   import Filter from '../../parts/Filter.svelte';
@@ -109,7 +110,7 @@
     />
   </div>
 {:else if found.isLive}
-  <Note title={t('changes.none')} text={t('changes.none.hint')} />
+  <Note title={t('changes.none')} text={t(token.isOn ? 'hidden.unmarked' : 'changes.none.hint')} />
 {/if}
 
 {#if opened}

@@ -109,8 +109,8 @@ export const etcdKeys: KeySource = {
   async list(prefix, after, limit, signal) {
     const range = `prefix=${parameterOf(prefix)}&after=${parameterOf(after)}`;
     const path = `/v1/etcd/keys?${range}&separator=/&limit=${limit}`;
-    const { data } = await ask<EtcdKeys>(path, signal && { signal });
-    return { keys: data.Keys.map((one) => nameOf(one.Key)), hasMore: data.More };
+    const { data, isPartial } = await ask<EtcdKeys>(path, signal && { signal });
+    return { keys: data.Keys.map((one) => nameOf(one.Key)), hasMore: data.More, isPartial };
   },
   shortened: (key) => (key.match(/\\x[\da-f]{2}|\\\\|[^]/giu) ?? []).slice(0, -1).join(''),
 };

@@ -1,7 +1,9 @@
 <script lang="ts">
   // The key browser: the tree on the left, the selected key on the right.
   import { untrack } from 'svelte';
+  import { reportHidden } from '../../api/hidden.svelte';
   import { live } from '../../api/live.svelte';
+  import Absent from '../../parts/Absent.svelte';
   import Heading from '../../parts/Heading.svelte';
   import Icon from '../../parts/Icon.svelte';
   import Loaded from '../../parts/Loaded.svelte';
@@ -18,6 +20,7 @@
   import { isFolder, kvKeys, Tree as Keys } from './tree.svelte';
 
   const tree = new Keys(kvKeys);
+  reportHidden(tree);
   /** A blocking query that returns whenever any key changes. */
   const root = live<string[] | null>(() => '/v1/kv/?keys&separator=/&limit=1');
   const isLoaded = $derived(root.data !== undefined);
@@ -52,13 +55,13 @@
         <Tree {tree} {chosen} hrefOf={objectHref.key} isUnsaved={(key) => drafts.has(key)} />
       {/snippet}
     </Loaded>
-    {#if isEmpty}<p class="muted none">{t('keys.empty')}</p>{/if}
+    {#if isEmpty && !root.isPartial}<p class="muted none">{t('keys.empty')}</p>{/if}
   {/snippet}
   <div>
     {#if isNew}
       <NewKey folder={chosen.slice(0, chosen.lastIndexOf('/') + 1)} />
     {:else if isEmpty && chosen === ''}
-      <Note title={t('keys.empty')} text={t('keys.empty.hint')} />
+      <Absent from={root}><Note title={t('keys.empty')} text={t('keys.empty.hint')} /></Absent>
     {:else if isFolder(chosen)}
       <FolderPage path={chosen} />
     {:else}

@@ -26,6 +26,7 @@ interface Folder {
   /** The loaded range starts after this key, or at the first key if this is empty. */
   after: string;
   hasMore: boolean;
+  isPartial: boolean;
 }
 /** Initial page size when loading a folder, in keys. */
 const firstPage = 500;
@@ -40,7 +41,7 @@ export interface KeySource {
     after: string,
     limit: number,
     signal?: AbortSignal,
-  ): Promise<{ keys: string[]; hasMore: boolean }>;
+  ): Promise<{ keys: string[]; hasMore: boolean; isPartial: boolean }>;
   /** Returns the key without its last character. */
   shortened(key: string): string;
 }
@@ -49,9 +50,10 @@ export const kvKeys: KeySource = {
   largestPage: 20_000,
   async list(prefix, after, limit) {
     const query = { keys: '', separator: '/', limit, after: after || undefined };
-    const keys = (await ask<string[] | null>(`/v1/kv/${pathOf(prefix)}`, { query })).data ?? [];
+    const { data, isPartial } = await ask<string[] | null>(`/v1/kv/${pathOf(prefix)}`, { query });
+    const keys = data ?? [];
     // Older servers ignore `limit` and return all keys.
-    return { keys, hasMore: keys.length === limit };
+    return { keys, hasMore: keys.length === limit, isPartial };
   },
   shortened: (key) => key.slice(0, -1),
 };
@@ -101,6 +103,9 @@ export class Tree {
   });
 
   length = $derived(this.#ranges.reduce((sum, one) => sum + one.to - one.from, 0));
+
+  /** True if permissions hide keys of an open folder. */
+  isPartial = $derived([...this.#folders.values()].some((folder) => folder.isPartial));
 
   get isLoaded(): boolean {
     return this.#folders.has('');
@@ -152,9 +157,9 @@ export class Tree {
   }
 
   async #load(prefix: string, after = '', limit = firstPage): Promise<Folder> {
-    const { keys, hasMore } = await this.source.list(prefix, after, limit);
+    const { keys, ...rest } = await this.source.list(prefix, after, limit);
     // Omit the folder's own key, such as "app/".
-    return { keys: keys.filter((key) => key !== prefix), after, hasMore };
+    return { keys: keys.filter((key) => key !== prefix), after, ...rest };
   }
   #set(prefix: string, folder: Folder): void {
     this.#folders = new Map([...this.#folders, [prefix, folder]]);
@@ -196,7 +201,12 @@ export class Tree {
     const limit = Math.min(this.source.largestPage, 2 * folder.keys.length);
     const next = await this.#load(prefix, last, limit).finally(() => (this.#extended = ''));
     if (this.#folders.get(prefix)?.keys.at(-1) !== last) return;
-    this.#set(prefix, { ...next, keys: [...folder.keys, ...next.keys], after: folder.after });
+    this.#set(prefix, {
+      ...next,
+      keys: [...folder.keys, ...next.keys],
+      after: folder.after,
+      isPartial: folder.isPartial || next.isPartial,
+    });
   }
   #extended = '';
 

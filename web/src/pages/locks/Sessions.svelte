@@ -81,7 +81,9 @@
 <section class="stack tight" aria-labelledby="sessions">
   <div class="row wide">
     <h2 id="sessions">{t('locks.sessions')}</h2>
-    {#if sessions.data}<span class="muted">{count(sessions.data.length, 'sessions')}</span>{/if}
+    {#if sessions.data?.length}<span class="muted">
+        {count(sessions.data.length, 'sessions')}
+      </span>{/if}
   </div>
   <List
     from={sessions}

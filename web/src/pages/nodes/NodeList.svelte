@@ -44,7 +44,7 @@
 
 <Heading title={t('nodes.title')}>
   {#snippet aside()}
-    {#if nodes.data}<span class="muted">{count(nodes.data.length, 'nodes')}</span>{/if}
+    {#if nodes.data?.length}<span class="muted">{count(nodes.data.length, 'nodes')}</span>{/if}
   {/snippet}
 </Heading>
 

@@ -4,6 +4,7 @@
   import { byStatus, worst } from '../../api/health';
   import { live } from '../../api/live.svelte';
   import type { CatalogNode, CatalogService, Check, Session } from '../../api/types';
+  import Absent from '../../parts/Absent.svelte';
   import Facts from '../../parts/Facts.svelte';
   import Heading from '../../parts/Heading.svelte';
   import Loaded from '../../parts/Loaded.svelte';
@@ -41,7 +42,9 @@
 <Loaded from={found}>
   {#snippet children(data)}
     {#if !data.Node}
-      <Note title={t('node.missing', { name })} text={t('node.missing.hint')} />
+      <Absent from={found}>
+        <Note title={t('node.missing', { name })} text={t('node.missing.hint')} />
+      </Absent>
     {:else}
       <div class="columns">
         <div class="stack">
@@ -68,7 +71,7 @@
                 {/each}
               </ul>
             {:else}
-              <p class="card padded muted">{t('node.no-services')}</p>
+              <Absent from={found}><p class="card padded muted">{t('node.no-services')}</p></Absent>
             {/if}
           </section>
           <section class="stack tight" aria-labelledby="checks">
@@ -106,7 +109,9 @@
                     <span class="code muted cut">{session.ID}</span>
                   </li>
                 {:else}
-                  <li class="session muted">{t('node.no-sessions')}</li>
+                  <li class="session muted">
+                    {t(sessions.isPartial ? 'hidden.all' : 'node.no-sessions')}
+                  </li>
                 {/each}
               </ul>
             </section>

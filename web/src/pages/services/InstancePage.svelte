@@ -4,6 +4,7 @@
   import { endpoint, worst } from '../../api/health';
   import { live } from '../../api/live.svelte';
   import type { Instance, Traffic } from '../../api/types';
+  import Absent from '../../parts/Absent.svelte';
   import Facts from '../../parts/Facts.svelte';
   import Heading from '../../parts/Heading.svelte';
   import Loaded from '../../parts/Loaded.svelte';
@@ -119,9 +120,11 @@
         </section>
       </div>
     {:else}
-      <Note title={t('instance.missing')} text={t('instance.missing.hint')}>
-        <a href={others}>{t('instance.others', { name })}</a>
-      </Note>
+      <Absent from={instances}>
+        <Note title={t('instance.missing')} text={t('instance.missing.hint')}>
+          <a href={others}>{t('instance.others', { name })}</a>
+        </Note>
+      </Absent>
     {/if}
   {/snippet}
 </Loaded>

@@ -30,7 +30,9 @@
 
 <Heading title={t('services.title')}>
   {#snippet aside()}
-    {#if services.data}<span class="muted">{count(services.data.length, 'services')}</span>{/if}
+    {#if services.data?.length}<span class="muted">
+        {count(services.data.length, 'services')}
+      </span>{/if}
   {/snippet}
 </Heading>
 

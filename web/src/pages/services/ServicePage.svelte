@@ -49,7 +49,9 @@
 
 <Heading title={name} above={{ text: t('services.title'), href: href(['services']) }}>
   {#snippet aside()}
-    {#if instances.data}<span class="muted">{count(instances.data.length, 'instances')}</span>{/if}
+    {#if instances.data?.length}<span class="muted">
+        {count(instances.data.length, 'instances')}
+      </span>{/if}
   {/snippet}
 </Heading>
 
