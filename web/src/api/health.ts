@@ -14,9 +14,17 @@ export function byStatus<T>(statusOf: (item: T) => Status): (a: T, b: T) => numb
   return (a, b) => ranks[statusOf(a)] - ranks[statusOf(b)];
 }
 
+/** As in `conclave doctor`, a service is critical only if none of its instances is healthy. */
 export function statusOf(service: ServiceSummary): Status {
-  if (service.InstancesCritical > 0) return 'critical';
-  return service.InstancesWarning > 0 ? 'warning' : 'passing';
+  if (service.InstancesPassing === service.InstanceCount) return 'passing';
+  return service.InstancesCritical === service.InstanceCount ? 'critical' : 'warning';
+}
+
+/** Orders services by their share of critical instances, and then of those with warnings. */
+export function byDamage(a: ServiceSummary, b: ServiceSummary): number {
+  const by = (kind: 'InstancesCritical' | 'InstancesWarning') =>
+    b[kind] / b.InstanceCount - a[kind] / a.InstanceCount;
+  return by('InstancesCritical') || by('InstancesWarning');
 }
 
 /** Returns the instance's address as host:port. */

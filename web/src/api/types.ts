@@ -69,6 +69,10 @@ export interface Traffic {
   }[];
 }
 
+export interface SecurityReport {
+  Nodes: { ID: string; Version: string }[] | null;
+}
+
 export interface Member {
   Name: string;
   Addr: string;

@@ -49,6 +49,7 @@
 <style>
   ul {
     overflow: clip;
+    border-radius: inherit;
   }
   li:not([aria-posinset='1']) {
     border-top: 1px solid var(--line);

@@ -5,12 +5,15 @@
   import Heading from '../../parts/Heading.svelte';
   import List from '../../parts/List.svelte';
   import Note from '../../parts/Note.svelte';
+  import Reason from '../../parts/Reason.svelte';
   import State from '../../parts/State.svelte';
   import { href } from '../../state/address.svelte';
   import { count, t } from '../../texts/text.svelte';
 
   interface Row {
     node: CatalogNode;
+    /** The failing checks of the node itself. A failing service does not make its node fail. */
+    own: Check[];
     status: Status;
     /** The first failing check. `others` counts the remaining failing checks. */
     problem: string;
@@ -25,16 +28,20 @@
     const order = byStatus((check: Check) => check.Status);
     const all = (nodes.data ?? []).map((node): Row => {
       const failed = (byNode.get(node.Node) ?? []).sort(order);
-      const first = failed[0];
+      const own = failed.filter((check) => !check.ServiceID);
+      const first = own[0] ?? failed[0];
       const words = first ? [first.ServiceName || first.Name, summary(first)] : [];
       return {
         node,
-        status: worst(failed),
+        own,
+        status: worst(own),
         problem: words.filter(Boolean).join(': '),
         others: Math.max(0, failed.length - 1),
       };
     });
-    return all.sort(byStatus((row) => row.status));
+    return all
+      .sort((a, b) => Number(!a.problem) - Number(!b.problem))
+      .sort(byStatus((row) => row.status));
   });
   function words({ node }: Row): string[] {
     const meta = Object.entries(node.Meta ?? {}).map((entry) => entry.join('='));
@@ -53,8 +60,8 @@
     <span class="name cut">{node.Node}</span>
     <span class="state"><State {status} /></span>
     <span class="address code muted cut">{node.Address}</span>
-    <span class="problem muted cut">
-      {problem}{#if others > 0}{' '}({t('common.more', { count: others })}){/if}
+    <span class="problem">
+      <Reason text={others > 0 ? `${problem} (${t('common.more', { count: others })})` : problem} />
     </span>
   </a>
 {/snippet}
@@ -75,7 +82,7 @@
 
 <style>
   .row-link {
-    grid-template-columns: minmax(0, 1.3fr) 6rem minmax(0, 1fr) minmax(0, 2.4fr);
+    grid-template-columns: minmax(0, 1.3fr) 8rem minmax(0, 1fr) minmax(0, 3fr);
   }
   @media (max-width: 900px) {
     .row-link {

@@ -3,7 +3,13 @@
   import { pathOf } from '../../api/client';
   import { byStatus, worst } from '../../api/health';
   import { live } from '../../api/live.svelte';
-  import type { CatalogNode, CatalogService, Check, Session } from '../../api/types';
+  import type {
+    CatalogNode,
+    CatalogService,
+    Check,
+    SecurityReport,
+    Session,
+  } from '../../api/types';
   import Absent from '../../parts/Absent.svelte';
   import Facts from '../../parts/Facts.svelte';
   import Heading from '../../parts/Heading.svelte';
@@ -25,6 +31,14 @@
   const found = live<Found>(() => `/v1/catalog/node-services/${path}`);
   const checks = live<Check[]>(() => `/v1/health/node/${path}`);
   const sessions = live<Session[]>(() => `/v1/session/node/${path}`, { every: 10_000 });
+  const security = live<SecurityReport>(() => '/v1/operator/security', { every: 60_000 });
+  const release = $derived(
+    security.data?.Nodes?.find((one) => one.ID === found.data?.Node?.ID)?.Version,
+  );
+  /** `consul-version` is the version of the API, which a reader would take for the release. */
+  const meta = $derived(
+    Object.entries(found.data?.Node?.Meta ?? {}).filter(([key]) => key !== 'consul-version'),
+  );
 
   const all = $derived(checks.data ?? []);
   const own = $derived(all.filter((check) => !check.ServiceID));
@@ -35,7 +49,7 @@
 
 <Heading title={name} above={{ text: t('nodes.title'), href: href(['nodes']) }}>
   {#snippet aside()}
-    {#if found.data?.Node && checks.data}<State status={worst(all)} />{/if}
+    {#if found.data?.Node && checks.data}<State status={worst(own)} />{/if}
   {/snippet}
 </Heading>
 
@@ -89,11 +103,15 @@
             <h2 id="about">{t('common.details')}</h2>
             <div class="card padded stack">
               <Facts
-                of={{ [t('nodes.address')]: data.Node.Address, [t('node.id')]: data.Node.ID }}
+                of={{
+                  [t('nodes.address')]: data.Node.Address,
+                  [t('node.id')]: data.Node.ID,
+                  ...(release && { [t('node.release')]: release }),
+                }}
               />
-              {#if Object.keys(data.Node.Meta ?? {}).length > 0}
+              {#if meta.length > 0}
                 <h3>{t('instance.meta')}</h3>
-                <Facts of={data.Node.Meta} />
+                <Facts of={Object.fromEntries(meta)} />
               {/if}
             </div>
           </section>

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { byStatus, statusOf } from '../../api/health';
+  import { byDamage, statusOf } from '../../api/health';
   import { live } from '../../api/live.svelte';
   import type { ServiceSummary } from '../../api/types';
   import Command from '../../parts/Command.svelte';
@@ -17,14 +17,18 @@
       ? `/v1/internal/ui/services?filter=${encodeURIComponent(expression)}`
       : '/v1/internal/ui/services',
   );
-  const sorted = $derived((services.data ?? []).toSorted(byStatus(statusOf)));
+  const sorted = $derived((services.data ?? []).toSorted(byDamage));
+
+  /** An expression may have left out the healthy instances. */
+  const isDown = (service: ServiceSummary) => statusOf(service) === 'critical' && !expression;
 
   function stateText(service: ServiceSummary): string {
     const status = statusOf(service);
     if (status === 'passing') return t('status.passing');
-    const bad = status === 'critical' ? service.InstancesCritical : service.InstancesWarning;
+    if (isDown(service)) return t('services.down');
+    const bad = service.InstancesCritical || service.InstancesWarning;
     const values = { bad: number(bad), all: number(service.InstanceCount) };
-    return t(status === 'critical' ? 'services.state' : 'services.state.warning', values);
+    return t(service.InstancesCritical > 0 ? 'services.state' : 'services.state.warning', values);
   }
 </script>
 
@@ -37,7 +41,7 @@
 </Heading>
 
 {#snippet row(service: ServiceSummary)}
-  <a class="row-link" href={href(['services', service.Name])}>
+  <a class={['row-link', { outage: isDown(service) }]} href={href(['services', service.Name])}>
     <span class="name cut">{service.Name}</span>
     <span class="state"><State status={statusOf(service)} text={stateText(service)} /></span>
     <span class="count muted">{count(service.InstanceCount, 'instances')}</span>
@@ -68,7 +72,7 @@
 
 <style>
   .row-link {
-    grid-template-columns: minmax(0, 2fr) 11rem 7.5rem minmax(0, 2fr);
+    grid-template-columns: minmax(0, 2fr) 13rem 7.5rem minmax(0, 2fr);
   }
   @media (max-width: 900px) {
     .row-link {

@@ -7,6 +7,7 @@
   import Heading from '../../parts/Heading.svelte';
   import List from '../../parts/List.svelte';
   import Note from '../../parts/Note.svelte';
+  import Reason from '../../parts/Reason.svelte';
   import State from '../../parts/State.svelte';
   import { href } from '../../state/address.svelte';
   import { count, t } from '../../texts/text.svelte';
@@ -55,6 +56,12 @@
   {/snippet}
 </Heading>
 
+{#if traffic.data?.Instances.some((one) => one.Panic)}
+  <Note kind="warn" title={t('traffic.panic')} text={t('service.panic')} />
+{:else if !traffic.isLoading && !instances.isPartial && rows.at(-1)?.state === 'critical'}
+  <Note kind="bad" title={t('service.down', { name })} text={t('service.down.hint')} />
+{/if}
+
 {#snippet row(shown: Row)}
   {const one = $derived(shown.one)}
   <a class="row-link" href={href(['services', name, one.Node.Node, ...one.Service.ID.split('/')])}>
@@ -63,10 +70,10 @@
       <span class="code muted cut">{endpoint(one)}</span>
     </span>
     <span class="state"><State status={shown.state} /></span>
-    <span class="reason cut muted">{reason(shown)}</span>
     <span class="tags cut">
       {#each one.Service.Tags.slice(0, 6) as tag (tag)}<span class="tag">{tag}</span>{' '}{/each}
     </span>
+    <span class="reason"><Reason text={reason(shown)} /></span>
   </a>
 {/snippet}
 
@@ -77,7 +84,7 @@
   filter={t('service.filter')}
   {words}
   state={(row) => row.state}
-  height={56}
+  height={60}
   id={({ one }) => `${one.Node.Node} ${one.Service.ID}`}
   {row}
 >
@@ -88,23 +95,20 @@
 
 <style>
   .row-link {
-    grid-template-columns: minmax(0, 1.2fr) 6rem minmax(0, 2.2fr) minmax(0, 1fr);
+    grid-template-columns: minmax(0, 1.5fr) 9rem minmax(0, 1fr);
+    align-content: center;
   }
   .who {
-    display: grid;
+    display: flex;
+    align-items: baseline;
+    gap: 8px;
+  }
+  .reason {
+    grid-column: 1 / -1;
   }
   @media (max-width: 900px) {
     .row-link {
       grid-template-columns: minmax(0, 1fr) auto;
-      align-content: center;
-    }
-    .who {
-      grid-template-columns: auto minmax(0, 1fr);
-      align-items: baseline;
-      gap: 8px;
-    }
-    .reason {
-      grid-column: 1 / -1;
     }
     .tags {
       display: none;
