@@ -29,9 +29,11 @@ async function findRemote(): Promise<string> {
 /** "" if the pages show the agent's own datacenter. */
 export const remoteDatacenter = await findRemote();
 
-/** Adds ?dc to a request. Endpoints below /v1/agent always answer for the agent itself. */
+/** Adds ?dc to a request. Endpoints below /v1/agent always answer for the agent itself, and logins
+ * belong to the agent's datacenter. */
 export function inDatacenter(target: string): string {
-  if (!remoteDatacenter || /^\/v1\/(agent\/|catalog\/datacenters)/.test(target)) return target;
+  const local = /^\/v1\/(agent\/|catalog\/datacenters|(internal\/)?acl\/(oidc|logout))/;
+  if (!remoteDatacenter || local.test(target)) return target;
   return `${target}${target.includes('?') ? '&' : '?'}dc=${encodeURIComponent(remoteDatacenter)}`;
 }
 

@@ -7,6 +7,7 @@ import { apiRoot } from './root';
 export interface OwnToken {
   AccessorID: string;
   Description: string;
+  AuthMethod?: string;
   Policies?: { Name: string }[];
   Roles?: { Name: string }[];
 }
@@ -27,6 +28,11 @@ class Token {
   }
   get isAnonymous(): boolean {
     return this.isOn && (this.owner === undefined || this.owner.AccessorID === anonymousId);
+  }
+  /** The user of an OIDC login, whom the server names in the description, or else all of that. */
+  get name(): string {
+    const text = this.owner?.Description ?? '';
+    return (this.owner?.AuthMethod && /"user":"([^"\\]+)"/.exec(text)?.[1]) || text;
   }
 
   /** Switches to this token. With `keep`, the token persists across browser restarts. */

@@ -135,7 +135,7 @@
           <span class="who cut">
             {token.isAnonymous
               ? t('login.open')
-              : token.owner?.Description || token.owner?.AccessorID.slice(0, 8)}
+              : token.name || token.owner?.AccessorID.slice(0, 8)}
           </span>
         </button>
       {/if}

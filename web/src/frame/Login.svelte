@@ -1,7 +1,9 @@
 <script lang="ts">
   import { ask, Problem } from '../api/client';
+  import { beginLogin, logOut, oidcMethods } from '../api/oidc';
   import { token, type OwnToken } from '../api/token.svelte';
   import Dialog, { whileMounted } from '../parts/Dialog.svelte';
+  import Note from '../parts/Note.svelte';
   import Trouble from '../parts/Trouble.svelte';
   import { t } from '../texts/text.svelte';
   import { panels } from './panels.svelte';
@@ -11,6 +13,12 @@
   let mistake = $state('');
   let problem = $state.raw<unknown>();
   const close = whileMounted(() => panels.close());
+  /** Servers before 0.6.0 list none. */
+  const methods = oidcMethods().catch(() => []);
+
+  function begin(method: string) {
+    beginLogin(method, keep).catch((error) => (panels.loginFailure = error));
+  }
 
   async function enter(event: SubmitEvent) {
     event.preventDefault();
@@ -32,10 +40,27 @@
   {#if !token.isAnonymous && token.owner}
     {const owner = $derived(token.owner)}
     <div class="row apart">
-      <p>{t('login.as', { name: owner.Description || owner.AccessorID })}</p>
-      <button onclick={() => token.use('', false)}>{t('login.out')}</button>
+      <p>{t('login.as', { name: token.name || owner.AccessorID })}</p>
+      <button onclick={() => logOut().catch((error) => (problem = error))}>{t('login.out')}</button>
     </div>
   {/if}
+  {#if panels.loginFailure}
+    {const message = $derived(panels.loginFailure.message)}
+    <Note kind="bad" title={t('login.failed')} text={message}>
+      {#if message.includes('unauthorized redirect_uri')}
+        <p>{t('login.failed.redirect')}</p>
+      {:else if message === 'Permission denied'}
+        <p>{t('login.failed.unbound')}</p>
+      {/if}
+    </Note>
+  {/if}
+  {#await methods then offered}
+    {#each offered as { Name, DisplayName } (Name)}
+      <button class="primary" onclick={() => begin(Name)}>
+        {t('login.with', { name: DisplayName || Name })}
+      </button>
+    {/each}
+  {/await}
   <form class="stack" onsubmit={enter}>
     <label class="field">
       {t('login.secret')}

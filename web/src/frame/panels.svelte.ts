@@ -6,6 +6,8 @@ class Panels {
   open = $state<Panel>();
   /** Incremented on every show(), so that reopening the same dialog creates a new instance. */
   generation = $state(0);
+  /** Why the login at a provider has failed, for the login dialog. */
+  loginFailure = $state.raw<Error>();
   /** The URL hash at the time the dialog was opened. */
   #at = '';
 
@@ -16,6 +18,7 @@ class Panels {
   }
   close(): void {
     this.open = undefined;
+    this.loginFailure = undefined;
   }
   /** Closes a dialog that was opened on the previous page. Browsers can deliver hashchange after
    * later key presses, so the dialog may already belong to the new page. */
