@@ -34,12 +34,18 @@ export function endpoint({ Node, Service }: Instance): string {
   return Service.Port > 0 ? `${host}:${Service.Port}` : host;
 }
 
-/** Returns the first line of the check's output or notes. */
+/** Returns the first line of the check's output or notes. For maintenance it returns both, which
+ * say why and who. */
 export function summary(check: Check): string {
+  if (isMaintenance(check)) return [check.Notes, check.Output].filter(Boolean).join(' · ');
   return (check.Output || check.Notes).trim().split('\n', 1)[0] ?? '';
 }
 
-export const maintenance = {
-  node: '_node_maintenance',
-  service: (id: string) => `_service_maintenance:${id}`,
-};
+export function isMaintenance({ CheckID, Status }: Check): boolean {
+  return Status === 'critical' && /^_(node_maintenance$|service_maintenance:)/.test(CheckID);
+}
+
+/** True for the maintenance that `conclave run` holds while its process stops. */
+export function isDrain(check: Check): boolean {
+  return check.Notes.startsWith('The process is draining before it stops');
+}

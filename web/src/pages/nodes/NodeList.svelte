@@ -3,6 +3,7 @@
   import { live } from '../../api/live.svelte';
   import type { CatalogNode, Check, Status } from '../../api/types';
   import Heading from '../../parts/Heading.svelte';
+  import Health from '../../parts/Health.svelte';
   import List from '../../parts/List.svelte';
   import Note from '../../parts/Note.svelte';
   import Reason from '../../parts/Reason.svelte';
@@ -55,12 +56,13 @@
   {/snippet}
 </Heading>
 
-{#snippet row({ node, status, problem, others }: Row)}
+{#snippet row({ node, own, problem, others }: Row)}
   <a class="row-link" href={href(['nodes', node.Node])}>
     <span class="name cut">{node.Node}</span>
-    <span class="state"><State {status} /></span>
+    <span class="state"><Health checks={own} /> </span>
     <span class="address code muted cut">{node.Address}</span>
     <span class="problem">
+      {#if problem && own.length === 0}<State status="warning" small />{/if}
       <Reason text={others > 0 ? `${problem} (${t('common.more', { count: others })})` : problem} />
     </span>
   </a>
@@ -83,6 +85,10 @@
 <style>
   .row-link {
     grid-template-columns: minmax(0, 1.3fr) 8rem minmax(0, 1fr) minmax(0, 3fr);
+  }
+  .problem {
+    display: flex;
+    gap: 6px;
   }
   @media (max-width: 900px) {
     .row-link {

@@ -13,13 +13,14 @@
   import Absent from '../../parts/Absent.svelte';
   import Facts from '../../parts/Facts.svelte';
   import Heading from '../../parts/Heading.svelte';
+  import Health from '../../parts/Health.svelte';
   import Loaded from '../../parts/Loaded.svelte';
   import Note from '../../parts/Note.svelte';
-  import State from '../../parts/State.svelte';
   import { href } from '../../state/address.svelte';
   import { t } from '../../texts/text.svelte';
   import CheckHistory from '../services/CheckHistory.svelte';
   import Checks from '../services/Checks.svelte';
+  import Maintenance from '../services/Maintenance.svelte';
 
   let { name }: { name: string } = $props();
 
@@ -42,14 +43,23 @@
 
   const all = $derived(checks.data ?? []);
   const own = $derived(all.filter((check) => !check.ServiceID));
-  const stateOf = (service: CatalogService) =>
-    worst(all.filter((check) => check.ServiceID === service.ID));
+  /** A check of the node counts for each of its instances. */
+  const checksOf = (service: CatalogService) =>
+    all.filter((check) => !check.ServiceID || check.ServiceID === service.ID);
+  const stateOf = (service: CatalogService) => worst(checksOf(service));
   const services = $derived([...(found.data?.Services ?? [])].sort(byStatus(stateOf)));
 </script>
 
 <Heading title={name} above={{ text: t('nodes.title'), href: href(['nodes']) }}>
   {#snippet aside()}
-    {#if found.data?.Node && checks.data}<State status={worst(own)} />{/if}
+    {#if found.data?.Node && checks.data}<Health checks={own} />{/if}
+  {/snippet}
+  {#snippet actions()}
+    {#if found.data?.Node && checks.data && name !== 'agentless'}<Maintenance
+        {name}
+        node={name}
+        checks={own}
+      />{/if}
   {/snippet}
 </Heading>
 
@@ -73,7 +83,7 @@
                       href={href(['services', service.Service, name, ...service.ID.split('/')])}
                     >
                       <span class="name cut">{service.Service}</span>
-                      <span><State status={stateOf(service)} /></span>
+                      <span><Health checks={checksOf(service)} /></span>
                       <span class="id code muted cut">
                         {service.ID === service.Service ? '' : service.ID}
                       </span>
@@ -145,7 +155,7 @@
     border-top: 1px solid var(--line);
   }
   .row-link {
-    grid-template-columns: minmax(0, 1.4fr) 6rem minmax(0, 1fr) 4rem;
+    grid-template-columns: minmax(0, 1.4fr) 8rem minmax(0, 1fr) 4rem;
     min-height: 44px;
   }
   .port {

@@ -1,15 +1,15 @@
 <script lang="ts">
   // One service instance with its checks, details and actions.
   import { pathOf } from '../../api/client';
-  import { endpoint, worst } from '../../api/health';
+  import { endpoint, isMaintenance } from '../../api/health';
   import { live } from '../../api/live.svelte';
   import type { Instance, Traffic } from '../../api/types';
   import Absent from '../../parts/Absent.svelte';
   import Facts from '../../parts/Facts.svelte';
   import Heading from '../../parts/Heading.svelte';
+  import Health from '../../parts/Health.svelte';
   import Loaded from '../../parts/Loaded.svelte';
   import Note from '../../parts/Note.svelte';
-  import State from '../../parts/State.svelte';
   import { href } from '../../state/address.svelte';
   import { number, t } from '../../texts/text.svelte';
   import CheckHistory from './CheckHistory.svelte';
@@ -50,7 +50,7 @@
 
 <Heading title="{name} · {node}" above={{ text: t('instance.others', { name }), href: others }}>
   {#snippet aside()}
-    {#if found}<State status={worst(found.Checks)} />{/if}
+    {#if found}<Health checks={found.Checks} />{/if}
   {/snippet}
   {#snippet actions()}
     {#if found}<InstanceActions instance={found} />{/if}
@@ -71,7 +71,11 @@
               kind="warn"
               title={t(getsNone ? 'traffic.none' : 'traffic.no-xds')}
               text={t(`traffic.${verdict.Traffic}`)}
-            />
+            >
+              {#if found.Checks.some((check) => isMaintenance(check) && !check.ServiceID)}
+                <a href={href(['nodes', node])}>{t('maintenance.of-node', { node })}</a>
+              {/if}
+            </Note>
           {/if}
           <section class="stack tight" aria-labelledby="checks">
             <h2 id="checks">{t('service.checks')}</h2>

@@ -1,14 +1,14 @@
 <script lang="ts">
   // One service with its instances, failing instances first.
   import { pathOf } from '../../api/client';
-  import { byStatus, endpoint, summary, worst } from '../../api/health';
+  import { byStatus, endpoint, isMaintenance, summary, worst } from '../../api/health';
   import { live } from '../../api/live.svelte';
   import type { Instance, Status, Traffic } from '../../api/types';
   import Heading from '../../parts/Heading.svelte';
+  import Health from '../../parts/Health.svelte';
   import List from '../../parts/List.svelte';
   import Note from '../../parts/Note.svelte';
   import Reason from '../../parts/Reason.svelte';
-  import State from '../../parts/State.svelte';
   import { href } from '../../state/address.svelte';
   import { count, t } from '../../texts/text.svelte';
 
@@ -43,7 +43,8 @@
     if (verdict !== 'served' && state === 'passing') return t(`traffic.${verdict}`);
     if (one.Checks.length === 0) return t('service.unchecked');
     if (state === 'passing') return count(one.Checks.length, 'service.allpass');
-    const check = one.Checks.find((check) => check.Status === state);
+    const check =
+      one.Checks.find(isMaintenance) ?? one.Checks.find((check) => check.Status === state);
     return check ? [check.Name, summary(check)].filter(Boolean).join(': ') : '';
   }
 </script>
@@ -69,7 +70,7 @@
       <span class="name cut">{one.Node.Node}</span>
       <span class="code muted cut">{endpoint(one)}</span>
     </span>
-    <span class="state"><State status={shown.state} /></span>
+    <span class="state"><Health checks={one.Checks} /></span>
     <span class="tags cut">
       {#each one.Service.Tags.slice(0, 6) as tag (tag)}<span class="tag">{tag}</span>{' '}{/each}
     </span>
