@@ -73,6 +73,26 @@ export interface SecurityReport {
   Nodes: { ID: string; Version: string }[] | null;
 }
 
+export interface RestorePlan {
+  Keys: number;
+  Nodes: number;
+  Services: number;
+  Sessions: number;
+  Tasks: number;
+  Notes: string[];
+  Deleted: string;
+  Returning: string[];
+  /** Servers before 0.6.0 omit it. */
+  Origin?: {
+    SourceID: string;
+    SourceDatacenter: string;
+    TargetID: string;
+    TargetDatacenter: string;
+    Foreign: boolean;
+    Refusal: string;
+  };
+}
+
 export interface Member {
   Name: string;
   Addr: string;

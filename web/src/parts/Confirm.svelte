@@ -12,6 +12,7 @@
     action: string;
     danger?: boolean;
     disabled?: boolean;
+    wide?: boolean;
     onyes: () => Promise<void> | void;
     onclose: () => void;
     children?: Snippet;
@@ -22,6 +23,7 @@
     action,
     danger = false,
     disabled = false,
+    wide = false,
     onyes,
     onclose,
     children,
@@ -45,7 +47,7 @@
   }
 </script>
 
-<Dialog {title} {onclose}>
+<Dialog {title} {onclose} {wide}>
   <form class="stack" onsubmit={confirm}>
     {#if text}<p>{text}</p>{/if}
     {@render children?.()}

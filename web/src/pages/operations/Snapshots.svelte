@@ -1,19 +1,15 @@
 <script lang="ts">
   // Downloads and restores cluster snapshots.
   import { problemOf, send } from '../../api/client';
-  import Confirm from '../../parts/Confirm.svelte';
   import Icon from '../../parts/Icon.svelte';
   import Trouble from '../../parts/Trouble.svelte';
-  import { notices } from '../../state/notices.svelte';
-  import { bytes, number, t } from '../../texts/text.svelte';
+  import { bytes, t } from '../../texts/text.svelte';
   import { download } from '../keys/value';
-  import { upload } from './upload';
+  import Restore from './Restore.svelte';
 
   let received = $state<number>();
-  let sent = $state(0);
   let problem = $state.raw<unknown>();
   let file = $state.raw<File>();
-  let typed = $state('');
 
   async function save() {
     problem = undefined;
@@ -34,12 +30,6 @@
     }
     received = undefined;
   }
-  async function restore() {
-    if (!file) return;
-    sent = 0;
-    await upload('/v1/snapshot', file, (share) => (sent = share));
-    notices.show(t('operations.snapshot.done', { file: file.name }));
-  }
 </script>
 
 <section class="card padded stack tight" aria-labelledby="snapshots">
@@ -56,8 +46,6 @@
         type="file"
         onchange={(event) => {
           file = event.currentTarget.files?.[0];
-          typed = '';
-          sent = 0;
           event.currentTarget.value = '';
         }}
       />
@@ -69,27 +57,4 @@
   {#if problem}<Trouble {problem} />{/if}
 </section>
 
-{#if file}
-  {const word = $derived(t('operations.snapshot.word'))}
-  <Confirm
-    title={t('operations.snapshot.title')}
-    text={t('operations.snapshot.text', { file: file.name })}
-    action={t('operations.snapshot.restore')}
-    danger
-    disabled={typed.trim() !== word}
-    onyes={restore}
-    onclose={() => (file = undefined)}
-  >
-    <label class="field">
-      {t('operations.snapshot.confirm', { word })}
-      <input bind:value={typed} autocomplete="off" spellcheck="false" />
-    </label>
-    <p role="status">
-      {#if sent >= 1}
-        {t('operations.snapshot.applying')}
-      {:else if sent > 0}
-        {t('operations.snapshot.restoring', { percent: number(sent * 100) })}
-      {/if}
-    </p>
-  </Confirm>
-{/if}
+{#if file}<Restore {file} onclose={() => (file = undefined)} />{/if}
