@@ -24,7 +24,7 @@ await browse({}, async (page, open) => {
   await page.getByText('need a token with operator:read').waitFor();
   await page.locator('#state').waitFor();
   assert.equal(await page.getByText('No problems found').count(), 0);
-  assert.equal(await page.getByText('export CONSUL_HTTP_TOKEN').count(), 0);
+  assert.equal(await page.getByText(/export \w+_HTTP_TOKEN/).count(), 0);
 
   // Kinds that the token may not read are no failure of the search.
   await page.keyboard.press('/');

@@ -73,7 +73,7 @@
               <p><Sentences text={problem.Evidence} /></p>
               {#if problem.Remedy}<p class="muted"><Sentences text={problem.Remedy} /></p>{/if}
             </div>
-            {#if problem.Command?.startsWith('export CONSUL_HTTP_TOKEN=')}
+            {#if /^export \w+_HTTP_TOKEN=/.test(problem.Command ?? '')}
               <!-- A shell's variable does not reach the browser. -->
               <div class="command">
                 <button onclick={() => panels.show('login')}>
