@@ -28,4 +28,43 @@ await browse({ viewport: { width: 1180, height: 764 }, timezoneId: 'UTC' }, asyn
   );
   await page.getByText('Another client has changed this key').waitFor();
   await save('conflict');
+
+  // The README's picture has two windows: the services, and a lock with its waiters.
+  const put = (path, body) =>
+    page.evaluate(([to, what]) => void fetch(to, { method: 'PUT', body: what }), [path, body]);
+  const shoot = async () =>
+    `<img src="data:image/png;base64,${(await page.screenshot()).toString('base64')}">`;
+  await field.fill(original);
+  await page.setViewportSize({ width: 580, height: 606 });
+  await open('#/services');
+  await put('/v1/catalog/deregister', JSON.stringify({ Node: 'host-11' }));
+  await page.getByRole('button', { name: 'Warning 3' }).waitFor();
+  const Check = { Name: 'It answers', ServiceID: 'reports', Status: 'critical' };
+  await put(
+    '/v1/catalog/register',
+    JSON.stringify({
+      Node: 'host-13',
+      Address: '10.0.2.23',
+      Service: { Service: 'reports' },
+      Check,
+    }),
+  );
+  await page.getByText('Down').waitFor();
+  const services = await shoot();
+  await open('#/locks/shop/deploy');
+  for (const [owner, text] of [
+    ['host-03', 'deploy v2.14.3'],
+    ['host-07', 'migrate the orders table'],
+    ['host-05', 'deploy v2.14.4'],
+  ]) {
+    await put(`/v1/lock/shop/deploy?ttl=10m&wait=10m&owner=${owner}`, text);
+    await page.getByText(text).waitFor();
+  }
+  const lock = await shoot();
+  const sheet = await page.context().newPage();
+  await sheet.setContent(`<!doctype html><style>
+    body { display: flex; gap: 16px; width: max-content; height: max-content; }
+    img { border: 1px solid #c5ccd3; border-radius: 8px; }
+  </style>${services}${lock}`);
+  await sheet.locator('body').screenshot({ path: `${folder}/services.png`, omitBackground: true });
 });
