@@ -11,7 +11,8 @@ import unittest
 import unittest.mock
 import urllib.parse
 
-from logins_test import Key, Logins
+from issuer import Key
+from logins_test import Logins
 from waiting import eventually
 
 

@@ -25,6 +25,7 @@ ELSEWHERE = {
     "joining#Start nodes by hand": "tests/support/cluster.py",
     "joining#Google Cloud": "tests/e2e/platform/cloud_join_test.py",
     "joining#Azure": "tests/e2e/platform/cloud_join_test.py",
+    "monitoring#Log in with an identity provider": "tests/e2e/web/secured_test.py",
     "security#Enable access control": "tests/e2e/cluster/switch_on_test.py",
 }
 MOMENT = "2026-12-27T03:14:00Z"

@@ -21,12 +21,22 @@ const args = [
   '--disable-sync',
 ];
 
-/** Runs work(page, open) in a browser context with these options. open('#/keys') navigates. */
-export async function browse(options, work) {
+/** For working on the pages: see web/README.md. */
+const { CONCLAVE_WEB_PAGES: pagesFolder, CONCLAVE_WEB_SHOTS: shotsFolder } = process.env;
+
+function serveFromFolder(route) {
+  const [name] = route.request().url().slice(address.length).split('?');
+  return route.fulfill({ path: `${pagesFolder}/${name || 'index.html'}` });
+}
+
+/** Runs work(page, open) in a browser context with these options. open('#/keys') navigates.
+ * `expectedStatus` is that of a request which the test makes fail. */
+export async function browse({ expectedStatus, ...options }, work) {
   const browser = await chromium.launch({ executablePath, args });
   try {
     const context = await browser.newContext(options);
     context.setDefaultTimeout(timeoutMs);
+    if (pagesFolder) await context.route(`${address}**`, serveFromFolder);
     const page = await context.newPage();
     const complaints = [];
     page.on('pageerror', (error) => complaints.push(error.message));
@@ -34,6 +44,7 @@ export async function browse(options, work) {
     page.on('console', (message) => {
       // Expected: 401 (access control is disabled), 403 (login required), 404 (no such key).
       const isKnown = /status of 40[134]|ERR_INTERNET_DISCONNECTED/.test(message.text());
+      if (message.text().includes(`status of ${expectedStatus}`)) return;
       if (message.type() === 'error' && !isKnown) complaints.push(message.text());
     });
     await page.goto(address);
@@ -55,6 +66,8 @@ export async function until(holds) {
 
 /** Asserts that the page has no accessibility violations and no horizontal overflow. */
 export async function check(page, name) {
+  if (shotsFolder)
+    await page.screenshot({ path: `${shotsFolder}/${name.replace(/\W+/g, '-')}.png` });
   await page.evaluate(axe);
   const { violations } = await page.evaluate(() => globalThis.axe.run());
   const found = violations.map((one) => `${one.id}: ${one.nodes[0].html}`);

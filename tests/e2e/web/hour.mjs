@@ -60,8 +60,8 @@ await browse({ timezoneId: 'UTC' }, async (page, open) => {
   const chart = (name) => page.getByRole('slider', { name });
   const reads = (name, text) => chart(name).and(page.locator(`[aria-valuetext$="${text}"]`));
   await reads('Failing checks', 'Warning 1, Critical 3').waitFor();
-  await page.getByText('conclave backup schedule -to').waitFor();
-  await page.getByText('conclave operator verify').waitFor();
+  await page.locator('.safety').getByText('conclave backup schedule -to').waitFor();
+  await page.locator('.safety').getByText('conclave operator verify').waitFor();
 
   await open('#/services');
   await page.locator('.row-link').first().waitFor();
@@ -71,7 +71,7 @@ await browse({ timezoneId: 'UTC' }, async (page, open) => {
     );
   });
   assert.deepEqual(states, states.toSorted());
-  assert.deepEqual([states[0], states.at(-1)], [0, 2]);
+  assert.deepEqual([states[0], states.at(-1)], [1, 2], 'services fail, but none is down');
 
   for (const [name, json] of Object.entries(reports)) {
     await page.route(`**/v1/operator/${name}`, (route) => route.fulfill({ json }));

@@ -63,8 +63,9 @@ await browse({ acceptDownloads: true }, async (page, open) => {
   await press('Start maintenance');
   await page.getByLabel('Reason').fill('new disk');
   await confirm('Start maintenance');
-  await page.getByText('new disk').waitFor();
+  await page.getByText('new disk').first().waitFor();
   await press('End maintenance');
+  await confirm('End maintenance');
   await page.getByRole('button', { name: 'Start maintenance' }).waitFor();
   await press('Deregister');
   await confirm('Deregister');
