@@ -39,7 +39,7 @@ class Token {
   use(secret: string, keep: boolean): void {
     store('session', tokenName, secret || null);
     store('local', tokenName, keep && secret ? secret : null);
-    this.owner = undefined;
+    if (secret !== this.#secret) this.owner = undefined;
     this.#secret = secret;
   }
 }
