@@ -106,10 +106,15 @@ class Clocks(unittest.TestCase):
         self.await_job(server, agent, server)  # News of the revocation would cause renewals too.
         for host in (server, agent):
             host.node.send_signal(signal.SIGSTOP)
+        certificates = [host.dir / "data/security/node.pem" for host in (server, agent)]
+        expired = {path.read_text() for path in certificates}
         server.set_clock(7)  # A hypervisor's pause may not count as boot time.
         agent.set_clock(0, suspended_days=7)
         for host in (server, agent):
             host.node.send_signal(signal.SIGCONT)
+        # A job alone proves no renewal, because it can use a connection that is still open.
+        eventually(lambda: expired.isdisjoint(path.read_text() for path in certificates),
+                   "a certificate is not renewed", self.cluster)
         self.await_job(server, agent)
 
         # Both get certificates from the future, and start again after the correction.
