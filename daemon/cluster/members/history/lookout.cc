@@ -55,9 +55,10 @@ Sighting sighting_of(std::string address, const Introduction& said, bool may_ser
 template <class Reply>
 Task<Result<Reply>> call_on(std::shared_ptr<FramedStream> stream, api::RpcRow row,
                             std::string body) {
+  const std::uint64_t id = std::to_underlying(row.method);
   std::string call;
   api::append_rpc_frame(call, {.kind = api::RpcFrameKind::call,
-                               .id = std::to_underlying(row.method),
+                               .id = id,
                                .method = row.method,
                                .size = body.size(),
                                .bytes = body});
@@ -67,6 +68,7 @@ Task<Result<Reply>> call_on(std::shared_ptr<FramedStream> stream, api::RpcRow ro
   while (true) {
     CONCLAVE_CO_TRY_ASSIGN(const std::string_view bytes, co_await stream->read_frame());
     CONCLAVE_CO_TRY_ASSIGN(const api::RpcFrame frame, api::decode_rpc_frame(bytes));
+    if (frame.id != id) continue;  // The goodbye of a server that stops can precede its reply.
     if (frame.kind == api::RpcFrameKind::error)
       co_return fail(frame.code, std::string(frame.bytes));
     if (frame.kind == api::RpcFrameKind::reply) co_return api::decode_record<Reply>(frame.bytes);
