@@ -9,7 +9,7 @@
 #include "api/codec/reader.h"
 #include "api/http/reason_header.h"
 #include "api/model/field.h"
-#include "api/model/maintenance.h"
+#include "api/model/health/maintenance.h"
 #include "api/rest/respond.h"
 #include "base/core/printable.h"
 #include "base/run/log.h"

@@ -3,7 +3,7 @@
 #include "agent/http/registry.h"
 #include "agent/rules/definitions.h"
 #include "api/http/probe_target.h"
-#include "api/model/maintenance.h"
+#include "api/model/health/maintenance.h"
 
 namespace conclave::agent {
 

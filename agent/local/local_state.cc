@@ -8,8 +8,8 @@
 #include "agent/rules/first_result.h"
 #include "agent/rules/status.h"
 #include "agent/rules/sync_timing.h"
+#include "api/model/health/maintenance.h"
 #include "api/model/instance_rules.h"
-#include "api/model/maintenance.h"
 #include "base/run/log.h"
 
 namespace conclave::agent {

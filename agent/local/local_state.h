@@ -147,7 +147,7 @@ class LocalState {
   Result<void> apply_of_file(const api::ServiceDefinition& service);
   Result<void> apply_of_file(const api::CheckDefinition& check);
   Result<void> put_maintenance(api::CheckDefinition check);
-  /// Carries out the requests of api/model/maintenance.h.
+  /// Carries out the requests of api/model/health/maintenance.h.
   void follow_maintenance_requests(const CatalogImage& catalog);
   void load_stored_services();
   void load_stored_checks();

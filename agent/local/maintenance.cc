@@ -5,7 +5,7 @@
 #include "agent/local/local_state.h"
 #include "agent/rules/definitions.h"
 #include "agent/rules/maintenance.h"
-#include "api/model/maintenance.h"
+#include "api/model/health/maintenance.h"
 #include "base/core/text.h"
 #include "base/run/log.h"
 

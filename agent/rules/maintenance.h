@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "api/model/agent_check.h"
-#include "api/model/maintenance.h"
+#include "api/model/health/maintenance.h"
 
 namespace conclave::agent {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "api/model/catalog.h"
-#include "api/model/maintenance.h"
+#include "api/model/health/maintenance.h"
 
 namespace conclave::agent {
 

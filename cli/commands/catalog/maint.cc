@@ -9,7 +9,7 @@
 #include "api/codec/writer.h"
 #include "api/model/agentless.h"
 #include "api/model/catalog.h"
-#include "api/model/maintenance.h"
+#include "api/model/health/maintenance.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "cli/commands/catalog/other_nodes.h"

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "api/model/agentless.h"
-#include "api/model/maintenance.h"
+#include "api/model/health/maintenance.h"
 #include "api/query/routing.h"
 #include "api/rest/unusable_fields.h"
 #include "base/core/host_port.h"

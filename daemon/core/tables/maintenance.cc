@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "api/model/maintenance.h"
+#include "api/model/health/maintenance.h"
 #include "daemon/core/tables/key.h"
 #include "daemon/core/tables/row.h"
 

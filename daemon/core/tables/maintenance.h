@@ -1,6 +1,6 @@
 #pragma once
 
-/// Finds the requests of api/model/maintenance.h among the checks of a node.
+/// Finds the requests of api/model/health/maintenance.h among the checks of a node.
 
 #include <cstdint>
 #include <string_view>

@@ -6,7 +6,7 @@
 #include <set>
 #include <string_view>
 
-#include "api/model/maintenance.h"
+#include "api/model/health/maintenance.h"
 #include "api/model/once.h"
 #include "api/query/routing.h"
 #include "base/core/text.h"

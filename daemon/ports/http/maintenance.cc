@@ -1,6 +1,6 @@
 // /v1/catalog/maintenance: takes any node or instance out of traffic.
 
-#include "api/model/maintenance.h"
+#include "api/model/health/maintenance.h"
 
 #include <string>
 #include <utility>

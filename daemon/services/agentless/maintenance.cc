@@ -11,7 +11,7 @@
 
 #include "agent/rules/definitions.h"
 #include "agent/rules/maintenance.h"
-#include "api/model/maintenance.h"
+#include "api/model/health/maintenance.h"
 #include "base/core/printable.h"
 #include "base/run/sleep.h"
 #include "daemon/core/request/authorization/permissions.h"

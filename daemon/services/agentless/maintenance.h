@@ -1,7 +1,8 @@
 #pragma once
 
 /// Starts and ends the maintenance of any node or instance in the catalog, whether its agent runs
-/// or not. api/model/maintenance.h says how an agent follows. Call these on the context's loop.
+/// or not. api/model/health/maintenance.h says how an agent follows. Call these on the context's
+/// loop.
 
 #include <string>
 

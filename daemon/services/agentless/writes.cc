@@ -8,7 +8,7 @@
 #include "agent/rules/maintenance.h"
 #include "agent/rules/validate.h"
 #include "api/acl/replica_ids.h"
-#include "api/model/maintenance.h"
+#include "api/model/health/maintenance.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/net/names.h"

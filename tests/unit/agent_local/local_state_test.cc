@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "api/model/maintenance.h"
+#include "api/model/health/maintenance.h"
 #include "tests/unit/agent_local/fixture.h"
 
 namespace conclave::agent {

@@ -1,4 +1,4 @@
-#include "api/model/maintenance.h"
+#include "api/model/health/maintenance.h"
 
 #include <chrono>
 
