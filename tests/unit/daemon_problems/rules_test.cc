@@ -214,9 +214,10 @@ const Cause causes[] = {
      "No healthy instances of web."},
     {"service_down", "web",
      [](Facts& f) {
-       f.state.failing_services = {{"web", 1, 1, FailingCheck{.maintenance_of = "web-1"}}};
+       f.state.failing_services = {
+           {"web", 1, 1, FailingCheck{.node = "a", .maintenance_of = "web-1"}}};
      },
-     "`conclave maint -disable -service web-1`"},
+     "`conclave maint -disable -node=a -service=web-1`"},
     {"service_in_panic", "web",
      [](Facts& f) {
        f.state.failing_services = {{.name = "web", .instances = 1, .is_in_panic = true}};

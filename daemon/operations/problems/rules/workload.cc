@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "api/model/health/maintenance.h"
 #include "api/query/host_only.h"
 #include "base/core/humanize.h"
 #include "base/core/printable.h"
@@ -27,8 +28,8 @@ Cases service_down(const Facts& facts) {
     std::string remedy;
     if (service.check && service.check->maintenance_of) {
       const std::string& id = *service.check->maintenance_of;
-      remedy = fmt::format("To end the maintenance, run `conclave maint -disable{}` on its node.",
-                           id.empty() ? "" : " -service " + shell_word(id));
+      remedy = fmt::format("To end the maintenance, run `{}`.",
+                           api::maintenance_command(false, service.check->node, id));
     }
     cases.push_back({.object = service.name, .values = {remedy}, .check = service.check});
   }
