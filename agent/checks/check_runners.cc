@@ -15,6 +15,7 @@
 #include "api/http/probe_target.h"
 #include "api/http/url.h"
 #include "api/model/agent_check.h"
+#include "api/model/health/maintenance.h"
 #include "base/core/host_port.h"
 #include "base/core/text.h"
 #include "base/net/address.h"
@@ -381,6 +382,10 @@ void CheckRunners::reap() {
     const Nanos allowed = record.definition.deregister_critical_service_after;
     if (allowed <= Nanos::zero() || !record.critical_since) continue;
     if (record.definition.service_id.empty() || now - *record.critical_since <= allowed) continue;
+    const auto& rows = local_.image().checks;
+    const auto maintenance = rows.find(api::maintenance_id(record.definition.service_id));
+    if (maintenance != rows.end() && api::is_lasting_maintenance(maintenance->second.check))
+      continue;
     log_info("agent",
              "Check for service has been critical for too long; deregistering service: "
              "service={} check={} timeout={}",

@@ -127,7 +127,8 @@ void LocalState::remove_unnamed_checks(const api::ServiceDefinition& service) {
   std::set<std::string> unnamed = checks_of_only(service.id);
   for (const api::CheckDefinition& check : service.checks) unnamed.erase(check.id);
   for (const std::string& id : unnamed) {
-    if (!is_attached(id) && !api::outlasts_registration(image_.checks.at(id).check)) drop_check(id);
+    if (!is_attached(id) && !api::is_lasting_maintenance(image_.checks.at(id).check))
+      drop_check(id);
   }
 }
 

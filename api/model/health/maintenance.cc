@@ -36,8 +36,8 @@ bool gives_way(const HealthCheck& known, std::string_view reason) {
          (is_drain(known) && !reason.starts_with(drain_reason_prefix));
 }
 
-bool outlasts_registration(const HealthCheck& check) {
-  return is_maintenance_check(check) && check.output.starts_with(maintenance_output_prefix);
+bool is_lasting_maintenance(const HealthCheck& check) {
+  return is_maintenance_check(check) && check.output.ends_with(lasting_output_suffix);
 }
 
 bool is_start_request(const HealthCheck& check) {

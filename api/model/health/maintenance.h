@@ -34,9 +34,9 @@ bool is_drain(const HealthCheck& check);
 /// Whether a new maintenance with this reason replaces the check that has its ID. The first
 /// maintenance stays, but a drain gives way to an operator.
 bool gives_way(const HealthCheck& known, std::string_view reason);
-/// Whether `?replace-existing-checks` keeps this check. As in Consul, it ends a maintenance that
-/// has no author.
-bool outlasts_registration(const HealthCheck& check);
+/// Whether this maintenance began in the catalog. Neither `?replace-existing-checks` nor
+/// DeregisterCriticalServiceAfter ends it. Both end one that began at an agent, as in Consul.
+bool is_lasting_maintenance(const HealthCheck& check);
 
 bool is_start_request(const HealthCheck& check);
 bool is_end_request(const HealthCheck& check);
@@ -51,6 +51,7 @@ struct MaintenanceAuthor {
   Nanos time;                    ///< Unix time.
 };
 inline constexpr std::string_view maintenance_output_prefix = "Enabled ";
+inline constexpr std::string_view lasting_output_suffix = ", until disabled";
 /// "Enabled by alice from app-1 with token ... at 2027-01-02T15:04:05Z".
 std::string maintenance_output(const MaintenanceAuthor& author);
 

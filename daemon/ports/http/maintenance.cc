@@ -44,6 +44,7 @@ Task<api::Response> catalog::maintenance(ServerContext* context, Requester reque
                                             .node = requester.node,
                                             .accessor_id = identify(*context, requester),
                                             .time = context->clock.wall_now()});
+  change->output += api::lasting_output_suffix;
   const auto warning =
       co_await agentless::change_maintenance({context, &requester}, std::move(*change));
   if (!warning) co_return api::error_response(warning.error());

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "api/http/probe_target.h"
+#include "api/model/health/maintenance.h"
 #include "api/rpc/lasting_calls.h"
 #include "base/core/host_port.h"
 #include "base/core/printable.h"
@@ -78,6 +79,13 @@ Task<std::vector<std::string>> sharing_target(Loop* loop, std::optional<HostPort
     return !is_loopback(split_host_port(voter).value_or(HostPort{}).host);
   });
   co_return voters;
+}
+
+bool is_in_lasting_maintenance(const ReadRows& rows, const CheckReport& report) {
+  const auto check = find_check(rows, report.node, report.check_id);
+  if (!check) return false;
+  const auto maintenance = find_check(rows, report.node, api::maintenance_id(check->service_id));
+  return maintenance && api::is_lasting_maintenance(*maintenance);
 }
 
 }  // namespace
@@ -374,11 +382,16 @@ Task<JobResult> CheckLeader::write_due(JobRun run) {
   scan_slice();
   ReportChecks batch{ledger_.take_due(ttl_time())};
   if (!batch.reports.empty()) {
-    // One report that meets a removal would make the whole batch wait. It stays due instead.
     const ReadSnapshot state = parts_.reader.open();
     const UnfinishedRemovals removals(state.rows());
     std::erase_if(batch.reports, [&](const CheckReport& report) {
-      return removals.job_of_stored(check_key(report.node, report.check_id)) != 0;
+      const std::string key = check_key(report.node, report.check_id);
+      if (report.deregisters && is_in_lasting_maintenance(state.rows(), report)) {
+        ledger_.postpone_deregistration(key, ttl_time());
+        return true;
+      }
+      // One report that meets a removal would make the whole batch wait. It stays due instead.
+      return removals.job_of_stored(key) != 0;
     });
   }
   show_gauges();

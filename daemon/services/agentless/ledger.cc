@@ -294,6 +294,11 @@ std::vector<CheckReport> CheckLedger::take_due(Nanos now) {
   return reports;
 }
 
+void CheckLedger::postpone_deregistration(const std::string& key, Nanos now) {
+  set_failing(key, entries_.at(key), false,
+              now);  // finish() finds it failing, and starts the timer.
+}
+
 void CheckLedger::finish(Nanos now) {
   for (const std::string& key : std::exchange(sent_, {})) {
     const auto found = entries_.find(key);

@@ -63,6 +63,8 @@ class CheckLedger {
 
   /// Runs the timers, and returns the next batch to write. Call finish() before the next call.
   std::vector<CheckReport> take_due(Nanos now);
+  /// Withdraws a deregistration of the current batch, and gives the check its full time again.
+  void postpone_deregistration(const std::string& key, Nanos now);
   /// The batch's proposal has ended. What the catalog still does not show is due again.
   void finish(Nanos now);
   /// Whether take_due() may have something to write, even if no timer has expired.

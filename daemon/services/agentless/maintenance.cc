@@ -130,7 +130,9 @@ Task<Result<std::string>> change_maintenance(Access access, MaintenanceChange ch
   std::string request_id = api::maintenance_id(change.service_id);
   std::optional<CommandBody> body;
   if (change.enable) {
-    if (!known || api::gives_way(*known, change.reason))
+    if (!known || api::gives_way(*known, change.reason) ||
+        (change.output.ends_with(api::lasting_output_suffix) &&
+         !api::is_lasting_maintenance(*known)))
       body = start_of_maintenance(change, has_agent);
   } else if (!known) {
     co_return "";

@@ -135,7 +135,7 @@ void inherit_from_replica(Access access, const api::NodeService& replica, Regist
 void keep_maintenance(Access access, Register& command) {
   if (!command.service || !command.agentless || !command.agentless->replaces_checks) return;
   const auto known = stored_check(*access.context, agent::maintenance_id(command.service->id));
-  if (known && api::outlasts_registration(*known)) command.checks.push_back(*known);
+  if (known && api::is_lasting_maintenance(*known)) command.checks.push_back(*known);
 }
 
 /// Release 0.5.0 split chosen IDs too. Their next registration replaces all those instances.

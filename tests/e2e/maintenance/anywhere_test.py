@@ -11,7 +11,7 @@ from guide_cluster import LONG_ELECTIONS, GuideCluster, User
 from waiting import eventually, eventually_equal
 
 Target = tuple[str, str]  # The node, and the service ID or "".
-SERVER_SETTINGS = LONG_ELECTIONS + "\nagentless { services = true }"
+SERVER_SETTINGS = LONG_ELECTIONS + "\nagentless { services = true, external_checks = true }"
 
 
 def flags_of(target: Target) -> list[str]:
@@ -155,6 +155,37 @@ class Anywhere(unittest.TestCase):
         wrapper.terminate()
         self.assertIn("stays registered", wrapper.communicate(timeout=180)[0])
         self.assertEqual(self.listed()[target][0], "operator")
+
+    def test_an_instance_under_repair_is_not_deregistered(self) -> None:
+        def check_port(service: str, port: int, limit: str) -> None:
+            probe = {"TCP": f"{self.agent.ip}:{port}", "Interval": "1s",
+                     "DeregisterCriticalServiceAfter": limit}
+            self.ask("PUT", "catalog/register", {
+                "Node": "external", "Address": self.agent.ip, "NodeMeta": {"external-node": "true"},
+                "Service": {"Service": "web", "ID": service},
+                "Check": {"CheckID": service, "ServiceID": service, "Definition": probe}})
+
+        def registered() -> list[str]:
+            return list(self.ask("GET", "catalog/node/external")["Services"])
+
+        target = ("external", "of-catalog")
+        self.maint([target], "-enable")
+        check_port("healthy", 9107, "1h")  # If all checks failed, the guard would keep all.
+        check_port("of-catalog", 1, "1s")
+        check_port("later", 1, "3s")
+        eventually(lambda: "later" not in registered(), nodes=self.cluster)
+        self.assertCountEqual(registered(), ["healthy", "of-catalog"])
+        self.maint([target], "-disable")
+        eventually_equal(registered, ["healthy"], self.cluster)
+
+    def test_replacing_the_checks_ends_only_a_local_maintenance(self) -> None:
+        instance = self.of_agent[0]
+        for remote in ([], [instance]):
+            self.agent.cli("maint", "-enable", "-service=of-agent")
+            self.maint(remote, "-enable")
+            self.settle()
+            self.register()
+            eventually_equal(lambda: list(self.listed()), remote, self.cluster)
 
     def test_permissions_and_wrong_targets(self) -> None:
         strangers = (self.cluster.application("pay"), User(self.agent, "nobody"))

@@ -285,6 +285,22 @@ TEST_F(Runners, a_service_that_is_critical_for_too_long_is_removed_with_its_chec
   EXPECT_TRUE(local.checks().empty());
 }
 
+TEST_F(Runners, only_a_lasting_maintenance_keeps_a_critical_service) {
+  api::CheckDefinition check = ttl_definition();
+  check.deregister_critical_service_after = 2min;
+  register_service("web", {check});
+  register_service("db", {check});
+  ASSERT_TRUE(local.enable_maintenance("web", "repair", "", "Enabled by ann, until disabled"));
+  ASSERT_TRUE(local.enable_maintenance("db", "shutdown", "", "Enabled by ann"));
+  clock.advance(1h);
+  runners.reap();
+  EXPECT_TRUE(local.services().contains("web"));
+  EXPECT_FALSE(local.services().contains("db"));
+  ASSERT_TRUE(local.disable_maintenance("web"));
+  runners.reap();
+  EXPECT_TRUE(local.services().empty());
+}
+
 TEST_F(Runners, a_recovery_starts_the_removal_time_anew) {
   api::CheckDefinition check = ttl_definition();
   check.deregister_critical_service_after = 2min;
