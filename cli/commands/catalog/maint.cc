@@ -31,7 +31,9 @@ std::string_view contradiction_in(const ParsedFlags& flags) {
   if (!enable && !disable && !flags.text("service").empty()) {
     return "Service requires either -enable or -disable";
   }
-  if (!enable && !disable) return flags.value("node") ? "-node requires -enable or -disable" : "";
+  if (!enable && !disable)
+    return flags.value("node") ? "-node requires -enable or -disable. To list other nodes, use -all"
+                               : "";
   if (flags.is_on("all") || flags.value("format"))
     return "-all and -format only list: leave out -enable and -disable";
   // An unset shell variable must not choose this host, or a whole node.
@@ -116,11 +118,8 @@ Result<void> change_on_agent(const Invocation& call, const AgentClient& client) 
                 "keep their traffic; take each out with -service ID.\n";
   }
   const auto done = client.expect_ok("PUT", path, maintenance_query(call));
-  if (done) return {};
-  const auto advice = [&](const api::ServiceEntry& instance) {
-    return "Name the node: " + api::maintenance_command(enable, instance.node.node, service);
-  };
-  return std::unexpected(naming_other_nodes(client, service, done.error(), advice));
+  if (!done) return std::unexpected(done.error());
+  return {};
 }
 
 bool is_agent_of(const AgentClient& client, const std::string& node) {
@@ -152,9 +151,12 @@ Result<int> change(const Invocation& call, const AgentClient& client) {
   const std::string service = call.flags.text("service");
   const auto done = node.empty() ? change_on_agent(call, client) : change_in_catalog(call, client);
   if (!done) {
+    const auto advice = [&](const api::ServiceEntry& instance) {
+      return "Name the node: " + api::maintenance_command(enable, instance.node.node, service);
+    };
     return fail(fmt::format("Error {} {} maintenance", enable ? "enabling" : "disabling",
                             service.empty() ? "node" : "service"),
-                done.error());
+                naming_other_nodes(client, service, done.error(), advice));
   }
   call.out << (service.empty() ? "Node" : "Service") << " maintenance is now "
            << (enable ? "enabled" : "disabled");
@@ -179,7 +181,7 @@ const DeclaredCommand maint_command({
     .help = R"(
   Takes a node or one instance out of traffic, and brings it back. That is the agent's own node,
   unless -node names another. Maintenance survives restarts, and -disable ends it wherever it began.
-  Without -enable or -disable, the command lists what is in maintenance, why, and who enabled it.
+  Without -enable or -disable, the command lists what is in maintenance and why; -all adds who.
 
       $ conclave maint -enable -reason "new disk"  # as root
       $ conclave maint -enable -service web-1 -reason "deploying 2.4"

@@ -391,6 +391,9 @@ class Inquiry {
       if (subjects.size() < subjects_max) subjects.insert("check:" + check.service_name);
     }
     load_events(subjects);
+    std::erase_if(context_.events, [&](const HistoryEvent& event) {
+      return event.kind == "check" && !equal_ignoring_case(event.object.node, story.name);
+    });
     return why_node(story, context_);
   }
 

@@ -175,6 +175,7 @@ std::vector<const HistoryEvent*> status_changes(const WhyContext& context) {
   std::vector<const HistoryEvent*> changes;
   for (const HistoryEvent& event : context.events) {
     if (event.kind != "check" || event.change != "set") continue;
+    if (event.object.check_id.starts_with(api::end_request_prefix)) continue;
     std::string& status =
         statuses[{event.object.node, event.object.check_id, event.object.create_index}];
     if (std::exchange(status, event.object.status) != event.object.status) {

@@ -120,6 +120,19 @@ Task<Result<std::string>> confirm_change(Access access, MaintenanceChange change
       node);
 }
 
+/// Returns a warning if the client gets less than it may expect, or else "".
+std::string warning_for(Access access, const MaintenanceChange& change) {
+  if (change.enable) {
+    const auto kept = current_maintenance(access, change);
+    if (!kept || change.reason.empty() || kept->notes == change.reason) return "";
+    return "it was in maintenance already, and keeps its first reason and author";
+  }
+  if (change.service_id.empty() || !check_on(access, change.node, api::node_maintenance_id))
+    return "";
+  return "its node is still in maintenance. To end that: " +
+         api::maintenance_command(false, change.node, "");
+}
+
 }  // namespace
 
 Task<Result<std::string>> change_maintenance(Access access, MaintenanceChange change) {
@@ -135,7 +148,7 @@ Task<Result<std::string>> change_maintenance(Access access, MaintenanceChange ch
          !api::is_lasting_maintenance(*known)))
       body = start_of_maintenance(change, has_agent);
   } else if (!known) {
-    co_return "";
+    co_return warning_for(access, change);
   } else if (api::is_drain(*known) && !change.ends_drain) {
     co_return fail(ErrorCode::conflict,
                    "The instance is draining, because `conclave run` is "
@@ -152,8 +165,11 @@ Task<Result<std::string>> change_maintenance(Access access, MaintenanceChange ch
     if (!outcome->txn_errors.empty())
       co_return fail(ErrorCode::conflict, outcome->txn_errors.front().what);
   }
-  if (!has_agent) co_return "";
-  co_return co_await confirm_change(access, std::move(change), std::move(request_id));
+  if (has_agent) {
+    auto confirmed = co_await confirm_change(access, change, std::move(request_id));
+    if (!confirmed || !confirmed->empty()) co_return confirmed;
+  }
+  co_return change.enable&& body ? std::string() : warning_for(access, change);
 }
 
 Task<Result<bool>> spare_start_requests(Access access, CommandBody* body) {

@@ -20,7 +20,7 @@ struct MaintenanceChange {
 };
 
 /// Needs write permission on the service, or else on the node. It waits a few seconds for a live
-/// agent, and returns a warning if the agent has not followed, or else "". Fails with
+/// agent, and returns a warning, such as that the agent has not followed, or "". Fails with
 /// ErrorCode::conflict for a drain, and if the change did not last.
 Task<Result<std::string>> change_maintenance(Access access, MaintenanceChange change);
 

@@ -236,7 +236,7 @@ problems:
     service_in_panic:
       when: A service is down, and is served in [panic mode](discovery.md#panic-mode).
     service_degraded:
-      when: A check of some instances is critical; maintenance does not count.
+      when: A check of some instances is critical; maintenance alone is no problem.
     node_down:
       when: A client agent has failed, or the `serfHealth` of a node without an agent is critical.
     node_check_failing:

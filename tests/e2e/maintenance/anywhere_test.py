@@ -187,6 +187,15 @@ class Anywhere(unittest.TestCase):
             self.register()
             eventually_equal(lambda: list(self.listed()), remote, self.cluster)
 
+    def test_messages_say_what_a_command_did_not_do(self) -> None:
+        instance, node = ("external", "of-catalog"), ("external", "")
+        self.maint([instance, node, ("agentless", "of-cluster")], "-enable", "-reason=first")
+        self.assertNotIn("of-cluster", self.server.cli("why", "external"))
+        self.assertIn("keeps its first reason", self.maint([instance], "-enable", "-reason=second"))
+        self.assertIn("node is still in maintenance", self.maint([instance], "-disable"))
+        self.assertIn(f"registered on {self.agent.host}.", self.server.cli(
+            "maint", "-enable", *flags_of(("external", "of-agent")), code=1))
+
     def test_permissions_and_wrong_targets(self) -> None:
         strangers = (self.cluster.application("pay"), User(self.agent, "nobody"))
         for target in self.targets:

@@ -29,6 +29,8 @@
   const transitions = $derived(
     found.list.flatMap((change) => {
       const check = (change.New ?? change.Old) as Partial<Check> | undefined;
+      // This check is a request to the agent. The removed maintenance has a row of its own.
+      if (check?.CheckID?.startsWith('_maintenance_end:')) return [];
       const isTransition = change.Change === 'delete' || check?.Status !== before(change);
       return check && isTransition ? [{ change, check }] : [];
     }),
