@@ -63,4 +63,5 @@ int run(int argc, char** argv) {
 }  // namespace
 }  // namespace conclave::cli
 
+// NOLINTNEXTLINE(bugprone-exception-escape): such an exception is a bug, and aborts the process
 int main(int argc, char** argv) { return conclave::cli::run(argc, argv); }
