@@ -6,6 +6,6 @@ conclave_test(NAME unit_daemon_members LABEL unit
           quorum_guard_test.cc lease_rule_test.cc paced_fleet_test.cc convergence_test.cc
           history_test.cc
   DEPS daemon_members daemon_security daemon_store)
-conclave_test(NAME unit_daemon_lookout LABEL unit REAL_TIME
+conclave_test(NAME unit_daemon_lookout LABEL unit
   SOURCES lookout_test.cc
   DEPS daemon_members)
