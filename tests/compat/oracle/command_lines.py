@@ -25,7 +25,7 @@ import tempfile
 
 # Conclave adds this to Consul's text of a denial. tests/e2e/permissions follows the advice.
 TOKEN_ADVICE = re.compile(
-    r"\. (The token is unknown|Try |To get a suitable).* CONSUL_HTTP_TOKEN_FILE")
+    r"\. (The token is unknown|Try |To get a suitable).* CONCLAVE_HTTP_TOKEN_FILE")
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE.parents[1] / "support"))
 
