@@ -169,11 +169,8 @@ class FullDisk(unittest.TestCase):
         self.expect_waking_after_delete()
         self.must("PUT", f"/v1/session/destroy/{session}")
         self.change("delete", random.Random(1).sample(single, len(single)))
-        # A follower waits only a minute for the outcome, which a busy machine can exceed.
-        address = self.must("GET", "/v1/status/leader")
-        leader = next(host for host in self.cluster.servers if address.startswith(f"{host.ip}:"))
-        leader.cli(*command.replace("PREFIX", "old/").split()[1:])
-        leader.cli("kv", "purge", "-recurse", "old/")
+        self.server.cli(*command.replace("PREFIX", "old/").split()[1:])
+        self.server.cli("kv", "purge", "-recurse", "old/")
         self.assertEqual(self.ask("GET", "/v1/kv/old/?keys").status, 404)
         self.expect_recovery()
 
