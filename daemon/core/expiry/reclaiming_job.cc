@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/run/log.h"
+#include "daemon/core/state/state_machine.h"
 #include "daemon/core/store/disk_budget.h"
 #include "daemon/core/tables/history/retention.h"
 #include "daemon/core/tables/key.h"
@@ -14,6 +15,9 @@
 
 namespace conclave::daemon {
 namespace {
+
+/// While a removal lacks room, history is trimmed in parts that fit into what is left.
+constexpr std::uint64_t extra_trim_bytes = 256 << 10;
 
 bool has_tombstones(const ReadRows& rows) {
   bool is_found = false;
@@ -43,6 +47,7 @@ struct SpaceReclaimer {
   bool is_full = false;
   bool has_deleted = false;  ///< Keys were deleted, and the history may have grown by them.
   bool has_warned = false;
+  bool removal_lacks_room = false;
   std::uint64_t kept_bytes = UINT64_MAX;  ///< The history's size before those deletes.
 
   std::vector<Command> due(const ReadRows& rows) {
@@ -53,7 +58,12 @@ struct SpaceReclaimer {
     is_full = budget.is_tight() || budget.bytes_to_delete() != 0;
     has_warned = has_warned && budget.is_nearly_full();
     const std::uint64_t history_bytes = trimmable_bytes(rows);
-    if (!is_full || !has_deleted || history_bytes <= kept_bytes) {
+    // Index rows and split pages make the history of small keys take more than its counted bytes.
+    removal_lacks_room = history_bytes != 0 && !budget.has_working_space() &&
+                         budget.fits_small_delete() && !open_jobs(rows).empty();
+    if (removal_lacks_room) {
+      kept_bytes = history_bytes - std::min(history_bytes, extra_trim_bytes);
+    } else if (!is_full || !has_deleted || history_bytes <= kept_bytes) {
       kept_bytes = history_bytes;
       has_deleted = false;
       return commands;
@@ -66,7 +76,7 @@ struct SpaceReclaimer {
 
   Task<JobResult> reclaim() {
     std::vector<Command> commands = due(parts.reader.open().rows());
-    bool is_done = true;
+    bool is_done = !removal_lacks_room;
     for (Command& command : commands) {
       CONCLAVE_CO_TRY_ASSIGN(const Outcome outcome,
                              co_await parts.replica.propose_as_leader(std::move(command)));

@@ -94,6 +94,7 @@ void Proposer::hold(Proposal&& proposal, const Outcome& outcome) {
 
 void Proposer::release_held() {
   if (held_.empty()) return;
+  if (!growth_.budget().fits_removal_step()) resample_usage();
   const Nanos now = context_.clock.boot_now();
   const auto reader = context_.store.make_reader();
   const ReadSnapshot snapshot = reader->open();

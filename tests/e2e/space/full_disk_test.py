@@ -174,6 +174,15 @@ class FullDisk(unittest.TestCase):
         self.assertEqual(self.ask("GET", "/v1/kv/old/?keys").status, 404)
         self.expect_recovery()
 
+    def test_the_advised_delete_ends_with_the_least_space_that_gets_this_advice(self) -> None:
+        self.start()
+        self.put_large_values()
+        self.change("set", names("old/", KEYS))
+        command = self.fill_disks("Run `conclave kv delete", free_mib=17).split("`")[1]
+        self.server.cli(*command.replace("PREFIX", "old/").split()[1:])
+        self.assertEqual(self.ask("GET", "/v1/kv/old/?keys").status, 404)
+        self.expect_recovery()
+
     def test_etcd_keys_are_deleted_in_the_advised_parts(self) -> None:
         self.start()
         left = names("old/", KEYS)
