@@ -27,8 +27,8 @@ namespace {
 
 /// Long enough for a server to wait for a leader, or for a majority to agree on a change.
 constexpr Nanos answer_max = std::chrono::seconds(60);
-/// A snapshot is made or restored before the answer begins.
-constexpr Nanos snapshot_max = std::chrono::minutes(10);
+/// A snapshot is made or restored, and a tree is deleted, before the answer begins.
+constexpr Nanos long_answer_max = std::chrono::minutes(10);
 constexpr Nanos look_max = std::chrono::seconds(4);
 
 /// Counts one request under way for as long as it exists.
@@ -206,8 +206,10 @@ Task<api::Response> Link::forward(api::Request request, std::shared_ptr<api::Cal
       continue;
     }
     const std::string server = server_;
-    Nanos timeout =
-        api::route_of(request).body == api::BodyKind::archive ? snapshot_max : answer_max;
+    const bool takes_long =
+        api::route_of(request).body == api::BodyKind::archive ||
+        (request.method != api::Method::get && request.has_parameter("recurse"));
+    Nanos timeout = takes_long ? long_answer_max : answer_max;
     if (wait) {
       const Nanos rest = std::max(*wait - (now - began), Nanos(std::chrono::milliseconds(1)));
       // The first attempt has the target as the client wrote it.

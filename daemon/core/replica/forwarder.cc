@@ -1,6 +1,7 @@
 #include "daemon/core/replica/forwarder.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "api/model/record.h"
@@ -10,6 +11,9 @@
 
 namespace conclave::daemon {
 namespace {
+
+/// A removal takes time in proportion to its size. The connection's pings find a dead leader.
+constexpr Nanos long_command_timeout = std::chrono::minutes(10);
 
 /// Whether the command is costly, or may start a multi-entry job. It is then sent alone, because a
 /// call is answered only when all its commands have an outcome.
@@ -102,15 +106,18 @@ void Forwarder::forward_queued() {
     context_.metrics.forwarded.add(batch.size());
     context_.metrics.forward_calls.add();
     const std::uint64_t number = context_.leader.next_call();
+    const Nanos timeout =
+        may_take_long(batch.front()) ? long_command_timeout : context_.options.forward_timeout;
     proposals_.with_leader(number, std::move(batch));
-    context_.main.spawn("forward to the leader",
-                        send_call(number, context_.leader.address(), api::encode_record(call)));
+    context_.main.spawn("forward to the leader", send_call(number, context_.leader.address(),
+                                                           api::encode_record(call), timeout));
   }
 }
 
-Task<void> Forwarder::send_call(std::uint64_t call, std::string address, std::string body) {
-  auto reply = co_await context_.rpc->call(std::move(address), propose_rpc.method, std::move(body),
-                                           context_.options.forward_timeout);
+Task<void> Forwarder::send_call(std::uint64_t call, std::string address, std::string body,
+                                Nanos timeout) {
+  auto reply =
+      co_await context_.rpc->call(std::move(address), propose_rpc.method, std::move(body), timeout);
   on_reply(call, std::move(reply));
 }
 

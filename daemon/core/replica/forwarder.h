@@ -34,7 +34,7 @@ class Forwarder {
   void expire_doubts(Nanos now);
 
  private:
-  Task<void> send_call(std::uint64_t call, std::string address, std::string body);
+  Task<void> send_call(std::uint64_t call, std::string address, std::string body, Nanos timeout);
   void on_reply(std::uint64_t call, Result<std::string> reply);
   std::optional<std::unordered_set<std::string_view>> applied_since(raft::Index index,
                                                                     raft::Term last);

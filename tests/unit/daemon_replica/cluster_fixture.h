@@ -222,8 +222,9 @@ inline void MemoryCalls::suspect(const std::string& address, Nanos) {
 }
 
 inline Task<Result<std::string>> MemoryCalls::call(std::string address, api::RpcMethod method,
-                                                   std::string body, Nanos) {
+                                                   std::string body, Nanos timeout) {
   ++made[method];
+  const Nanos deadline = test_.clock.boot + timeout;
   const std::string to = address.substr(0, address.find(':'));
   if (test_.given_up_.contains(to)) co_return fail(ErrorCode::io, "nobody there");
   while (test_.held_calls.contains(to)) {
@@ -239,6 +240,8 @@ inline Task<Result<std::string>> MemoryCalls::call(std::string address, api::Rpc
   if (test_.is_cut(from_, to) || test_.lost_answers.contains(to)) {
     co_return fail(ErrorCode::unknown_outcome, "the connection ended");
   }
+  if (method == api::RpcMethod::propose && test_.clock.boot > deadline)
+    co_return fail(ErrorCode::unknown_outcome, "timed out");
   co_return answer;
 }
 

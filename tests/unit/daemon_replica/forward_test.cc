@@ -403,6 +403,19 @@ TEST_F(Forward, a_large_removal_is_answered_after_its_last_part_and_keeps_nobody
   EXPECT_EQ(calls("b", RpcMethod::propose), 2);
 }
 
+TEST_F(Forward, a_removal_may_take_longer_than_other_writes) {
+  options.forward_timeout = seconds(1);
+  start();
+  held_calls.insert("a");
+  const Answer removal = propose("b", delete_tree("tree/"));
+  const Answer other = propose("b", set_key("other"));
+  wait(seconds(10));
+  release_calls();
+  tick();
+  EXPECT_TRUE(done(removal));
+  EXPECT_EQ(code_of(other), ErrorCode::unknown_outcome);
+}
+
 TEST_F(Forward, what_a_leader_decides_is_carried_out_in_its_leadership_or_not_at_all) {
   start();
   auto as_leader = [](RaftReplica* replica, Answer answer) -> Task<void> {
