@@ -93,6 +93,61 @@ class Services(Workload):
         return self.client.call("PUT", "/v1/catalog/register", body, token=token).status
 
 
+class Maintenance(Workload):
+    """Any host takes an agent's instance out of traffic. It stays out from one step to the next,
+    through every fault and registration, until the agent or another host ends that."""
+
+    guarantee = "discovery"
+    rules = 'service "repaired" { policy = "write" }'
+    registered_with = None
+    rounds = 0
+
+    def prepare(self):
+        self.registered_with = None  # A restore may have replaced the state.
+
+    def is_served(self) -> bool:
+        passing = self.client.must("GET", "/v1/health/service/repaired?passing").json()
+        return (self.site.agent.node, "repaired") in [(one["Node"]["Node"], one["Service"]["ID"])
+                                                      for one in passing]
+
+    def change(self, enable: str, token: str | None = None) -> int:
+        target = f"/v1/catalog/maintenance/{self.site.agent.node}?service=repaired&enable={enable}"
+        return self.client.call("PUT", target, b"", token=token).status
+
+    def is_stored(self) -> bool:
+        checks = self.client.must("GET", "/v1/agent/checks", at=self.site.agent).json()
+        return "_service_maintenance:repaired" in checks
+
+    def end_at_agent(self) -> None:
+        self.client.must("PUT", "/v1/agent/service/maintenance/repaired?enable=false&by=soak", b"",
+                         at=self.site.agent)
+
+    def step(self):
+        if "previous" in self.site.traits:
+            return
+        agent = self.site.agent
+        for name in ("spare", "repaired"):  # Without the spare, `doctor` would report an outage.
+            self.client.must("PUT", "/v1/agent/service/register?replace-existing-checks",
+                             {"Name": "repaired", "ID": name}, at=agent)
+        assert self.registered_with is not agent or not self.is_served(), "it is back in traffic"
+        self.rounds += 1
+        if self.rounds % 2:
+            self.end_at_agent()
+        else:
+            self.soon(lambda: self.change("false") == 200, "the maintenance cannot be ended")
+        self.soon(self.is_served, "the maintenance does not end")
+        # The catalog lacks the instance while its agent restarts after a leave.
+        self.soon(lambda: self.change("true") == 200 and self.is_stored(),
+                  "the agent does not store the maintenance")
+        assert not self.is_served(), "an instance in maintenance gets traffic"
+        self.registered_with = agent
+
+    def probe(self, token):
+        if "previous" in self.site.traits:
+            return Services.probe(self, token)
+        return self.change("true", token)
+
+
 class Tokens(Workload):
     """A token allows exactly what its policy says, and nothing once deleted. A request without a
     token cannot create one."""

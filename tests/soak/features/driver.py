@@ -7,7 +7,7 @@ import traceback
 
 from checkers.checker import RECOVERY_S
 from checkers.excuses import harmed, lost_majority
-from features.consul import History, Keys, Probes, Services, Sessions, Tokens
+from features.consul import History, Keys, Maintenance, Probes, Services, Sessions, Tokens
 from features.coordination import Connections, Elections, Locks, Once, Queues, Streams
 from features.etcd import EtcdKeyspace
 from features.operations import Mirrors, OperatorReports
@@ -21,7 +21,7 @@ WORKLOADS = {
     "lock-command": Locks, "elect-command": Elections, "once-command": Once,
     "connection-locks": Connections, "queues": Queues, "streams": Streams,
     "etcd-client": EtcdKeyspace, "zookeeper-client": ZooKeeperTree, "probes": Probes,
-    "mirrors": Mirrors, "reports": OperatorReports,
+    "mirrors": Mirrors, "reports": OperatorReports, "maintenance": Maintenance,
 }
 CLIENT_RULES = "\n".join(kind.rules for kind in WORKLOADS.values())
 PAUSE_S = 0.3
