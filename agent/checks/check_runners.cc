@@ -384,7 +384,8 @@ void CheckRunners::reap() {
     if (record.definition.service_id.empty() || now - *record.critical_since <= allowed) continue;
     const auto& rows = local_.image().checks;
     const auto maintenance = rows.find(api::maintenance_id(record.definition.service_id));
-    if (maintenance != rows.end() && api::is_lasting_maintenance(maintenance->second.check))
+    if (maintenance != rows.end() &&
+        api::prevents_reaping(maintenance->second.check, rows.at(id).check))
       continue;
     log_info("agent",
              "Check for service has been critical for too long; deregistering service: "

@@ -85,11 +85,11 @@ Task<Result<void>> LocalRegistry::set_maintenance(Request request, std::string s
                                                   bool enable, std::string reason,
                                                   std::string output) {
   LocalState& local = context_.local;
-  if (!enable) co_return co_await pushed(local.disable_maintenance(service_id));
-  // An end request may be waiting for the maintenance that an operator enables again. Programs that
-  // repeat the call name no author, and cause no sync.
-  if (!output.empty() && local.checks().contains(api::maintenance_id(service_id)))
+  // A request from another host may be waiting in the catalog, and must not undo this later change.
+  // Programs that repeat the call name no author, and cause no sync.
+  if (!output.empty() && (!enable || local.checks().contains(api::maintenance_id(service_id))))
     co_await context_.syncer.full_sync();
+  if (!enable) co_return co_await pushed(local.disable_maintenance(service_id));
   co_return co_await pushed(
       local.enable_maintenance(service_id, reason, token_to_store(context_, *request), output));
 }

@@ -86,6 +86,7 @@ Result<void> LocalState::put_service(api::ServiceDefinition service, Source sour
   if (!is_dns_safe(service.name)) {
     log_warn("agent", "Service name will not be discoverable via DNS: service={}", service.name);
   }
+  CONCLAVE_TRY(pass_token_to_maintenance(service));
   set_service_row(service);
   keep_registered(id);
   const auto before = services_.find(id);

@@ -22,6 +22,9 @@ Result<void> LocalState::enable_maintenance(const std::string& service_id,
 
 Result<void> LocalState::put_maintenance(api::CheckDefinition check) {
   const std::string service_id = check.service_id;
+  // After a downgrade, 0.5.0 syncs a check only with the token that is stored in it.
+  if (check.token.empty() && !service_id.empty())
+    check.token = services_.at(service_id).definition.token;
   const auto known = checks_.find(check.id);
   if (known != checks_.end() && check_type(known->second.definition) != CheckType::none)
     drop_check(check.id);  // Another check has taken the ID.
@@ -30,6 +33,19 @@ Result<void> LocalState::put_maintenance(api::CheckDefinition check) {
            service_id.empty() ? "node" : "service=" + service_id);
   tell_of(service_id);
   return {};
+}
+
+/// A maintenance that has its service's token follows when the service gets a new one.
+Result<void> LocalState::pass_token_to_maintenance(const api::ServiceDefinition& service) {
+  const auto before = services_.find(service.id);
+  if (before == services_.end() || before->second.definition.token == service.token) return {};
+  const auto known = checks_.find(maintenance_id(service.id));
+  if (known == checks_.end() || known->second.origin != Origin::api ||
+      known->second.definition.token != before->second.definition.token)
+    return {};
+  api::CheckDefinition check = known->second.definition;
+  check.token = service.token;
+  return put_check(std::move(check), Source::api);
 }
 
 Result<void> LocalState::disable_maintenance(const std::string& service_id) {

@@ -40,6 +40,14 @@ bool is_lasting_maintenance(const HealthCheck& check) {
   return is_maintenance_check(check) && check.output.ends_with(lasting_output_suffix);
 }
 
+bool prevents_reaping(const HealthCheck& maintenance, const HealthCheck& failing) {
+  const bool has_live_wrapper = failing.check_id.starts_with(wrapper_check_prefix) &&
+                                !failing.output.empty() &&
+                                !failing.output.starts_with("TTL expired");
+  return is_lasting_maintenance(maintenance) ||
+         (has_live_wrapper && is_maintenance_check(maintenance));
+}
+
 bool is_start_request(const HealthCheck& check) {
   return check.type == start_request_type && is_maintenance_check(check);
 }

@@ -37,6 +37,10 @@ bool gives_way(const HealthCheck& known, std::string_view reason);
 /// Whether this maintenance began in the catalog. Neither `?replace-existing-checks` nor
 /// DeregisterCriticalServiceAfter ends it. Both end one that began at an agent, as in Consul.
 bool is_lasting_maintenance(const HealthCheck& check);
+/// Whether this maintenance suspends the DeregisterCriticalServiceAfter of a failing check. Any
+/// maintenance does while `conclave run` still reports, because that would register the instance
+/// again, without the maintenance.
+bool prevents_reaping(const HealthCheck& maintenance, const HealthCheck& failing);
 
 bool is_start_request(const HealthCheck& check);
 bool is_end_request(const HealthCheck& check);

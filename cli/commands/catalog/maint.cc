@@ -98,9 +98,9 @@ bool has_agentless_checks(const AgentClient& client) {
 }
 
 std::vector<AgentClient::Query> maintenance_query(const Invocation& call) {
-  if (!call.flags.is_on("enable")) return {{"enable", "false"}};
-  std::vector<AgentClient::Query> query = {{"enable", "true"},
-                                           {"reason", call.flags.text("reason")}};
+  const bool enable = call.flags.is_on("enable");
+  std::vector<AgentClient::Query> query = {{"enable", enable ? "true" : "false"}};
+  if (enable) query.push_back({"reason", call.flags.text("reason")});
   const auto& variable = call.terminal.environment;
   if (!call.terminal.is_consul)
     query.push_back({"by", variable("SUDO_USER").value_or(variable("USER").value_or(""))});
@@ -119,6 +119,12 @@ Result<void> change_on_agent(const Invocation& call, const AgentClient& client) 
   }
   const auto done = client.expect_ok("PUT", path, maintenance_query(call));
   if (!done) return std::unexpected(done.error());
+  if (enable || call.terminal.is_consul) return {};
+  const auto ready = client.expect_ok("GET", "/v1/agent/ready");
+  if (!ready && !is_rejection(ready.error())) {
+    call.err << "Warning: this node cannot reach the leader, so it may have missed a maintenance "
+                "that another host began. When it is back, check with `conclave maint -all`.\n";
+  }
   return {};
 }
 

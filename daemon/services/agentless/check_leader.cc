@@ -81,11 +81,11 @@ Task<std::vector<std::string>> sharing_target(Loop* loop, std::optional<HostPort
   co_return voters;
 }
 
-bool is_in_lasting_maintenance(const ReadRows& rows, const CheckReport& report) {
+bool is_kept_by_maintenance(const ReadRows& rows, const CheckReport& report) {
   const auto check = find_check(rows, report.node, report.check_id);
   if (!check) return false;
   const auto maintenance = find_check(rows, report.node, api::maintenance_id(check->service_id));
-  return maintenance && api::is_lasting_maintenance(*maintenance);
+  return maintenance && api::prevents_reaping(*maintenance, *check);
 }
 
 }  // namespace
@@ -386,7 +386,7 @@ Task<JobResult> CheckLeader::write_due(JobRun run) {
     const UnfinishedRemovals removals(state.rows());
     std::erase_if(batch.reports, [&](const CheckReport& report) {
       const std::string key = check_key(report.node, report.check_id);
-      if (report.deregisters && is_in_lasting_maintenance(state.rows(), report)) {
+      if (report.deregisters && is_kept_by_maintenance(state.rows(), report)) {
         ledger_.postpone_deregistration(key, ttl_time());
         return true;
       }

@@ -124,6 +124,19 @@ class Anywhere(unittest.TestCase):
         self.agent.cli("maint", "-disable", f"-node={self.agent.host}")
         self.assertEqual(self.listed(), {})
 
+    def test_an_agent_ends_a_maintenance_that_it_has_not_stored_yet(self) -> None:
+        with ThreadPoolExecutor() as pool:
+            for target in self.of_agent:
+                enabling = pool.submit(self.server.run, "maint", "-enable", *flags_of(target))
+                eventually(lambda: self.ask("GET", "health/state/critical"), nodes=self.cluster)
+                self.assertNotIn("Warning",
+                                 self.agent.cli("maint", "-disable", f"-service={target[1]}"))
+                enabling.result()
+                self.settle()
+                self.assertEqual(self.listed(), {})
+        self.server.stop()
+        self.assertIn("may have missed", self.agent.cli("maint", "-disable"))
+
     def test_a_dead_agent_follows_when_it_returns(self) -> None:
         instance, node = self.of_agent
         self.agent.cli("maint", "-enable", "-reason=first")

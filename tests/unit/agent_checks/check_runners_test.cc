@@ -301,6 +301,32 @@ TEST_F(Runners, only_a_lasting_maintenance_keeps_a_critical_service) {
   EXPECT_TRUE(local.services().empty());
 }
 
+TEST_F(Runners, any_maintenance_keeps_a_critical_service_while_its_wrapper_reports) {
+  api::CheckDefinition check = ttl_definition();
+  check.id = check.check_id = "conclave-run:web:1";
+  check.deregister_critical_service_after = 2min;
+  register_service("web", {check});
+  ASSERT_TRUE(local.enable_maintenance("web", "repair", "", "Enabled by ann"));
+  local.update_check(check.id, CheckStatus::critical, "connection refused");
+  clock.advance(1h);
+  runners.reap();
+  EXPECT_TRUE(local.services().contains("web"));
+  local.update_check(check.id, CheckStatus::critical, "TTL expired");
+  runners.reap();
+  EXPECT_TRUE(local.services().empty());
+}
+
+TEST_F(Runners, a_maintenance_without_a_token_has_that_of_its_service) {
+  api::ServiceDefinition service;
+  service.name = "web";
+  for (const char* token : {"first", "rotated"}) {
+    service.token = token;
+    ASSERT_TRUE(local.register_service(service, Origin::api, false));
+    ASSERT_TRUE(local.enable_maintenance("web", "repair", "", ""));
+    EXPECT_EQ(local.checks().at("_service_maintenance:web").definition.token, token);
+  }
+}
+
 TEST_F(Runners, a_recovery_starts_the_removal_time_anew) {
   api::CheckDefinition check = ttl_definition();
   check.deregister_critical_service_after = 2min;

@@ -27,19 +27,19 @@ TEST_F(AgentCommands, maint_says_what_it_did) {
        "PUT http://127.0.0.1:8500/v1/agent/maintenance?enable=true&reason=new%20disk&by=alice"},
       {{"maint", "-disable"},
        "Node maintenance is now disabled\n",
-       "PUT http://127.0.0.1:8500/v1/agent/maintenance?enable=false"},
+       "PUT http://127.0.0.1:8500/v1/agent/maintenance?enable=false&by=alice"},
       {{"maint", "-enable", "-service=web"},
        "Service maintenance is now enabled for \"web\"\n",
        "PUT http://127.0.0.1:8500/v1/agent/service/maintenance/web?enable=true&reason=&by=alice"},
       {{"maint", "-disable", "-service=web"},
        "Service maintenance is now disabled for \"web\"\n",
-       "PUT http://127.0.0.1:8500/v1/agent/service/maintenance/web?enable=false"},
+       "PUT http://127.0.0.1:8500/v1/agent/service/maintenance/web?enable=false&by=alice"},
   };
   for (const Case& one : cases) {
     answer(200, self);
     EXPECT_EQ(run(one.arguments), 0) << err();
     EXPECT_EQ(out(), one.sentence);
-    EXPECT_EQ(all_asked_.back(), one.asked);
+    EXPECT_NE(std::ranges::find(all_asked_, one.asked), all_asked_.end()) << one.asked;
   }
 }
 
