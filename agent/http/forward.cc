@@ -26,6 +26,7 @@
 #include "api/rest/routes.h"
 #include "api/rest/token.h"
 #include "api/rpc/cancel_relay.h"
+#include "api/rpc/known_bodies.h"
 #include "api/rpc/lasting_calls.h"
 #include "api/rpc/repeat.h"
 #include "api/zookeeper/import.h"
@@ -200,7 +201,12 @@ Task<api::Response> forward(ForwardContext* context, api::Request request) {
     co_return co_await relay_stream(&context->link, &context->streams, std::move(request));
   }
   const api::CancelRelay relay(co_await boost::asio::this_coro::executor, request.cancellation);
-  co_return relay.explain(co_await context->link.call_until(std::move(request), relay.call()));
+  std::optional<api::KnownBodies::Offer> offer;
+  if (api::has_trait(request, api::Trait::discovery))
+    offer = context->bodies.offer(request, shared_identity(request));
+  api::Response response = co_await context->link.call_until(std::move(request), relay.call());
+  if (offer) context->bodies.complete(response, std::move(*offer));
+  co_return relay.explain(std::move(response));
 }
 
 /// No server knows the agent's recovery token, so the agent answers questions about it.

@@ -14,6 +14,7 @@
 #include "agent/link/shared_queries.h"
 #include "api/locks/remote_locks.h"
 #include "api/rest/router.h"
+#include "api/rpc/known_bodies.h"
 #include "base/core/duration.h"
 
 namespace conclave::agent {
@@ -33,6 +34,7 @@ struct ForwardContext {
                            return to->call_until(std::move(request), std::move(cancel));
                          }};
   SharedStreams streams{};
+  api::KnownBodies bodies{};
 };
 
 /// `context` outlives the router, whose loop is the link's.

@@ -12,16 +12,17 @@
 #include "api/model/catalog.h"
 #include "api/model/field.h"
 #include "api/model/record.h"
+#include "api/rpc/known_bodies.h"
 #include "base/core/assert.h"
 
 namespace conclave::api {
 namespace {
 
-constexpr std::array<std::string_view, 13> headers_that_matter = {
+constexpr std::array<std::string_view, 14> headers_that_matter = {
     "authorization",   agent_write_header,      "cache-control",      "content-type",
     takes_body_header, "x-conclave-request-id", "x-consul-namespace", "x-consul-token",
     "x-forwarded-for", ticket_header,           lease_header,         origin_header,
-    translate_header};
+    translate_header,  body_tag_header};
 
 struct Pair {
   std::string name;

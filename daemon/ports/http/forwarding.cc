@@ -8,6 +8,7 @@
 #include "api/rest/respond.h"
 #include "api/rest/routes.h"
 #include "api/rpc/forwarded.h"
+#include "api/rpc/known_bodies.h"
 #include "api/rpc/repeat.h"
 #include "base/core/reason_text.h"
 #include "base/run/clock.h"
@@ -51,6 +52,7 @@ struct Answering {
   Replica& replica;
   const AnswerForwarded answer;
   std::atomic<std::size_t>& writes;
+  api::BodyTags tags = {};
 };
 
 Task<bool> find_leader(Loop* loop, Replica* replica) {
@@ -91,7 +93,7 @@ void send_in_pieces(api::Response& response, const api::RpcPeer& caller) {
   response.body = std::make_unique<api::TextStream>(response, std::move(client));
 }
 
-Task<Result<api::RpcReply>> answer_call(std::shared_ptr<const Answering> with, api::RpcPeer caller,
+Task<Result<api::RpcReply>> answer_call(std::shared_ptr<Answering> with, api::RpcPeer caller,
                                         std::shared_ptr<api::CallEnd> end, std::string body) {
   CONCLAVE_CO_TRY_ASSIGN(auto call, api::decode_forwarded(body));
   CONCLAVE_CO_TRY(check_speaker(caller, node_of(call.request, caller), call.node));
@@ -113,6 +115,7 @@ Task<Result<api::RpcReply>> answer_call(std::shared_ptr<const Answering> with, a
   // A request from a server is served here; one from an agent may be forwarded to the leader.
   if (call.node.empty()) call.request.headers.push_back({std::string(forwarded_mark), "1"});
   const bool takes_body = !call.request.header(api::takes_body_header).empty();
+  const std::string offered = api::BodyTags::take_offer(call.request);
   api::Response response = co_await with->answer(std::move(call.request), end);
   if (is_counted) --with->writes;
   if (takes_body && route.has(api::Trait::listing)) send_in_pieces(response, caller);
@@ -122,6 +125,7 @@ Task<Result<api::RpcReply>> answer_call(std::shared_ptr<const Answering> with, a
     }
     response = co_await api::whole_response(std::move(response));
   }
+  with->tags.abridge(response, offered);
   co_return api::encode_answer(std::move(response));
 }
 
@@ -206,9 +210,9 @@ api::HandlerFunction relayed_while_stalled(api::HandlerFunction here, ServerCont
 
 api::LastingHandler forwarded_handler(Loop& loop, Loop& main, Replica& replica,
                                       AnswerForwarded answer, std::atomic<std::size_t>& writes) {
-  return [with = std::make_shared<const Answering>(loop, StallMeter::of(main), replica,
-                                                   std::move(answer), writes)](
-             const api::RpcPeer& caller, std::string body, std::shared_ptr<api::CallEnd> end) {
+  return [with = std::make_shared<Answering>(loop, StallMeter::of(main), replica, std::move(answer),
+                                             writes)](const api::RpcPeer& caller, std::string body,
+                                                      std::shared_ptr<api::CallEnd> end) {
     return answer_call(with, caller, std::move(end), std::move(body));
   };
 }

@@ -1,0 +1,75 @@
+#pragma once
+
+/// Spares a server from sending a body that the agent already has, much like HTTP's ETag. The
+/// server still admits, authorizes, evaluates and audits each request, and sends its status and
+/// headers. Each object belongs to one loop.
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "api/http/message.h"
+#include "base/run/lru_cache.h"
+#include "base/run/random.h"
+
+namespace conclave::api {
+
+/// In a request, the tag of the body that the agent has; in a response, the tag of its body. If
+/// both are equal, the body is left out. HTTP allows no colon in a name, so no client can send it.
+inline constexpr std::string_view body_tag_header = ":body-tag";
+
+/// The server's side. A tag names one immutable SharedBody of this process, so nothing is hashed.
+class BodyTags {
+ public:
+  /// A shorter body is as cheap to send as to look up.
+  static constexpr std::size_t body_bytes_min = 2 << 10;
+  /// Beyond it the least recently used body loses its tag, and is sent again with a new one.
+  static constexpr std::size_t tags_max = 4096;
+
+  /// Removes the header, which must not reach a further server. Returns "" if there is none.
+  static std::string take_offer(Request& request);
+  /// Tags the response, and leaves out its body if that is the `offered` one.
+  void abridge(Response& response, std::string_view offered);
+
+ private:
+  struct Tagged {
+    std::weak_ptr<const std::string> body;  ///< Once it expires, another may have its address.
+    std::string tag;
+  };
+  const std::string& tag_of(const SharedBody& body);
+
+  const std::string prefix_ = random_uuid();
+  std::uint64_t issued_ = 0;
+  LruCache<const std::string*, Tagged> tags_;
+};
+
+/// The agent's side: the latest tagged body of each lookup.
+class KnownBodies {
+ public:
+  /// Beyond it the least recently used bodies are dropped.
+  static constexpr std::size_t bytes_max = 4 << 20;
+
+  /// It keeps the body alive while the call is in flight.
+  struct Offer {
+    std::size_t key = 0;
+    std::string tag = "none";
+    SharedBody body = nullptr;
+  };
+
+  /// Adds the header. `identity` only selects the body to offer: the server decides whether it
+  /// fits.
+  Offer offer(Request& request, std::string_view identity);
+  /// Removes the header, and puts back a body that was left out or keeps a new one.
+  void complete(Response& response, Offer offer);
+
+ private:
+  using Bodies = LruCache<std::size_t, Offer>;
+  void drop(const Bodies::Entry& entry);
+
+  std::size_t bytes_ = 0;
+  Bodies bodies_;
+};
+
+}  // namespace conclave::api
