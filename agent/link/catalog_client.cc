@@ -104,16 +104,22 @@ Task<Result<std::string>> CatalogClient::read(std::string path, std::string toke
 Task<Result<void>> CatalogClient::write(std::string path, std::string body, std::string node_id,
                                         std::string token) {
   // The first write to a new leader is one too many.
-  for (int attempt = 0; attempt < attempts_max; ++attempt) {
+  for (int attempt = 0; attempt < attempts_max;) {
+    const std::uint64_t number = node_id.empty() ? 0 : ++last_write_;
     api::Request request = request_of(api::Method::put, path, body);
     if (!token.empty()) request.headers.push_back({"x-consul-token", token});
     if (!node_id.empty()) {
       request.headers.push_back(
-          {std::string(api::agent_write_header), node_id + " " + std::to_string(++last_write_)});
+          {std::string(api::agent_write_header), node_id + " " + std::to_string(number)});
     }
     api::Response response = co_await upstream_.call(std::move(request));
     if (const auto latest = number_to_go_on_from(response)) {
-      last_write_ = *latest;
+      // A concurrent write has overtaken this one. The count must not go back then, because a write
+      // with a higher number may still be on its way.
+      if (number < *latest && *latest <= last_write_) continue;
+      const bool is_too_far_ahead = *latest < number && number <= last_write_;
+      last_write_ = is_too_far_ahead ? *latest : std::max(*latest, last_write_);
+      ++attempt;
       continue;
     }
     const Result<std::string> text = text_of(response, path);

@@ -69,8 +69,8 @@ class CatalogClient {
  public:
   explicit CatalogClient(api::Upstream& upstream) : upstream_(upstream) {}
 
-  // One write at a time. Writes are numbered, so that a late copy of an earlier one, from a server
-  // that had stood still, does nothing (api::agent_write_header).
+  // Writes are numbered, so that a late copy of an earlier one, from a server that had stood still,
+  // does nothing (api::agent_write_header). Concurrent writes may take effect in any order.
   /// If the servers refuse named ports, services are registered with only their default port until
   /// the next node_image().
   Task<Result<void>> register_node(CatalogRegistration registration, std::string token);

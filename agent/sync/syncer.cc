@@ -7,6 +7,7 @@
 #include "agent/rules/sync_timing.h"
 #include "api/model/agent_catalog.h"
 #include "base/run/log.h"
+#include "base/run/run_together.h"
 #include "base/run/sleep.h"
 
 namespace conclave::agent {
@@ -18,6 +19,8 @@ constexpr Nanos turn_patience = std::chrono::minutes(1);
 constexpr Nanos restored_check_poll = std::chrono::milliseconds(10);
 constexpr Nanos refusal_pause = std::chrono::minutes(1);
 
+/// Further registrations wait until these have been answered.
+constexpr std::uint64_t concurrent_writes_max = 16;
 constexpr std::size_t blocked_named_max = 10;
 /// After so many failed attempts in a row, the failure is reported as a problem.
 constexpr unsigned lasting_failures = 2;
@@ -230,19 +233,48 @@ Task<bool> Syncer::pass() {
 
 Task<Syncer::Verdict> Syncer::carry_out_all(std::vector<SyncOperation> operations) {
   Verdict verdict = Verdict::done;
-  for (const SyncOperation& operation : operations) {
+  for (std::span<const SyncOperation> rest = operations; !rest.empty();) {
     if (job_.is_stopped()) co_return Verdict::hopeless;
-    if (verdict != Verdict::done && operation.id == api::unsynced_check_id) continue;
-    const Result<void> done = co_await carry_out(operation);
-    if (done) continue;
-    verdict = Verdict::refused;
-    log_failure(operation, done.error());
-    last_failure_ = done.error().code == ErrorCode::no_leader ? "" : done.error().message;
-    // The others would fail, too, and each would wait for its timeout.
-    if (done.error().code == ErrorCode::no_leader) co_return Verdict::hopeless;
-    if (local_.image().name_is_taken) co_return Verdict::hopeless;
+    const auto group = rest.first(verdict == Verdict::done ? concurrent_count(rest) : 1);
+    rest = rest.subspan(group.size());
+    if (verdict != Verdict::done && group.front().id == api::unsynced_check_id) continue;
+    const std::vector<Result<void>> results = co_await carry_out_together(group);
+    for (std::size_t i = 0; i < group.size(); ++i) {
+      if (results[i]) continue;
+      const Error& error = results[i].error();
+      verdict = Verdict::refused;
+      log_failure(group[i], error);
+      last_failure_ = error.code == ErrorCode::no_leader ? "" : error.message;
+      // The others would fail, too, and each would wait for its timeout.
+      if (error.code == ErrorCode::no_leader) co_return Verdict::hopeless;
+      if (local_.image().name_is_taken) co_return Verdict::hopeless;
+    }
   }
   co_return verdict;
+}
+
+/// How many of the first operations may be in flight at once. Only registrations of services are
+/// independent of each other. There is at most one for each waiting push(), so a fleet that syncs
+/// after an outage still sends one write per agent at a time.
+std::size_t Syncer::concurrent_count(std::span<const SyncOperation> operations) const {
+  if (failures_ > 0 || !local_.image().node_in_sync) return 1;
+  const auto most =
+      std::min<std::uint64_t>({operations.size(), requested_ - completed_, concurrent_writes_max});
+  std::size_t count = 0;
+  while (count < most && operations[count].kind == SyncOperation::Kind::register_service) ++count;
+  return std::max<std::size_t>(count, 1);
+}
+
+Task<std::vector<Result<void>>> Syncer::carry_out_together(
+    std::span<const SyncOperation> operations) {
+  if (operations.size() == 1) {
+    const Result<void> done = co_await carry_out(operations.front());
+    co_return std::vector<Result<void>>(1, done);
+  }
+  std::vector<Task<Result<void>>> calls;
+  calls.reserve(operations.size());
+  for (const SyncOperation& operation : operations) calls.push_back(carry_out(operation));
+  co_return co_await run_together(&loop_, "catalog write", std::move(calls));
 }
 
 void Syncer::log_failure(const SyncOperation& operation, const Error& error) {

@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -72,6 +73,8 @@ class Syncer {
   Task<void> review_tokens();
   Task<bool> pass();
   Task<Verdict> carry_out_all(std::vector<SyncOperation> operations);
+  std::size_t concurrent_count(std::span<const SyncOperation> operations) const;
+  Task<std::vector<Result<void>>> carry_out_together(std::span<const SyncOperation> operations);
   void log_failure(const SyncOperation& operation, const Error& error);
   Task<Result<void>> carry_out(SyncOperation operation);
   Result<void> check_node_status_is_sent() const;

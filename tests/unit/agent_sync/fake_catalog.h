@@ -26,8 +26,10 @@ class FakeCatalog final : public api::Upstream {
     calls.push_back(request.method_text + " " + request.path);
     bodies.push_back(request.body);
     tokens.emplace_back(request.header("x-consul-token"));
+    concurrency.push_back(++in_flight_);
     // Lets other tasks run, as a call over the network would.
     co_await yield_turn(loop_);
+    --in_flight_;
     if (during_call) during_call();
     if (const auto refused = refusals.find(request.path); refused != refusals.end()) {
       co_return api::text_response(refused->second.first, refused->second.second);
@@ -41,6 +43,7 @@ class FakeCatalog final : public api::Upstream {
   std::vector<std::string> calls;
   std::vector<std::string> bodies;
   std::vector<std::string> tokens;
+  std::vector<int> concurrency;  ///< For each call, how many were in flight once it had begun.
   api::CatalogImage rows;
 
  private:
@@ -91,6 +94,7 @@ class FakeCatalog final : public api::Upstream {
   }
 
   Loop& loop_;
+  int in_flight_ = 0;
 };
 
 }  // namespace conclave::agent

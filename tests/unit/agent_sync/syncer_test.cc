@@ -5,7 +5,11 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cstdint>
+#include <string>
+#include <vector>
 
+#include "base/run/run_together.h"
 #include "tests/unit/agent_checks/target.h"
 #include "tests/unit/agent_local/fixture.h"
 #include "tests/unit/agent_sync/fake_catalog.h"
@@ -333,6 +337,97 @@ TEST_F(Sync, passes_do_not_overlap_and_waiting_pushes_share_one) {
   ASSERT_TRUE(turn_until(loop, [&] { return done == 10; }));
   EXPECT_EQ(most, 1);
   EXPECT_EQ(count("PUT /v1/catalog/register"), 1u);
+}
+
+class SyncOfMany : public Sync {
+ protected:
+  void SetUp() override {
+    register_web();
+    push();
+  }
+  void register_and_push(int services, std::size_t clients) {
+    for (int i = 0; i < services; ++i) {
+      const auto service = service_definition("s" + std::to_string(i), {ttl_definition()});
+      ASSERT_TRUE(local.register_service(service, Origin::api).has_value());
+    }
+    // The clients arrive while the full sync reads, so one pass serves them all.
+    std::vector<Task<bool>> tasks;
+    tasks.reserve(clients + 1);
+    tasks.push_back(syncer.full_sync());
+    while (tasks.size() <= clients) tasks.push_back(push_once(&syncer));
+    result_of(loop, run_together(&loop, "push", std::move(tasks)));
+  }
+};
+
+TEST_F(SyncOfMany, a_full_sync_without_clients_sends_one_write_at_a_time) {
+  register_and_push(8, 0);
+  EXPECT_EQ(std::ranges::max(fake.concurrency), 1);
+  EXPECT_EQ(fake.rows.services.size(), 9u);
+}
+
+TEST_F(SyncOfMany, waiting_clients_get_a_bounded_number_of_concurrent_writes) {
+  register_and_push(40, 40);
+  EXPECT_EQ(std::ranges::max(fake.concurrency), 16);
+  EXPECT_EQ(fake.rows.services.size(), 41u);
+  EXPECT_TRUE(all_in_sync());
+}
+
+TEST_F(SyncOfMany, only_services_are_sent_concurrently) {
+  ASSERT_TRUE(local.enable_maintenance("", "repair").has_value());
+  ASSERT_TRUE(local.remove_check("service:web").has_value());
+  fake.concurrency.clear();
+  register_and_push(3, 8);
+  // Two reads, the node's critical check, three services, and the removal.
+  EXPECT_EQ(fake.concurrency, (std::vector<int>{1, 1, 1, 1, 2, 3, 1}));
+}
+
+/// A leader that checks the numbers of writes, and always gets the newest waiting write first.
+class ReversingLeader final : public api::Upstream {
+ public:
+  ReversingLeader(Loop& loop, std::uint64_t first) : latest(first), loop_(loop) {}
+
+  Task<api::Response> call(api::Request request) override {
+    const std::string header(request.header(api::agent_write_header));
+    const std::uint64_t number = std::stoull(header.substr(header.find(' ')));
+    numbers.push_back(number);
+    for (int i = 0; i < 20; ++i) co_await yield_turn(loop_);
+    api::Response response = api::json_response("true");
+    if (has_rival) latest = numbers.back() + 1;
+    if (number > latest && number <= latest + 1024) latest = accepted_ = numbers.back();
+    if (number != accepted_)
+      response.set_header(std::string(api::agent_write_header), std::to_string(latest));
+    co_return response;
+  }
+
+  std::uint64_t latest;
+  bool has_rival = false;  ///< Another agent writes with the same node ID.
+  std::vector<std::uint64_t> numbers;
+
+ private:
+  Loop& loop_;
+  std::uint64_t accepted_ = 0;
+};
+
+TEST_F(Sync, overtaken_writes_are_repeated_and_no_number_is_used_twice) {
+  ReversingLeader leader(loop, std::uint64_t{1} << 40);
+  CatalogClient client(leader);
+  const auto successes_of_16 = [&] {
+    leader.numbers.clear();
+    CatalogRegistration body;
+    body.id = "id";
+    std::vector<Task<Result<void>>> writes(16);
+    for (auto& write : writes) write = client.register_node(body, "");
+    const auto results = result_of(loop, run_together(&loop, "write", std::move(writes)));
+    std::ranges::sort(leader.numbers);
+    EXPECT_EQ(std::ranges::adjacent_find(leader.numbers), leader.numbers.end());
+    return std::ranges::count_if(results, [](const auto& done) { return done.has_value(); });
+  };
+  EXPECT_EQ(successes_of_16(), 16);
+  EXPECT_GT(leader.numbers.size(), 5u * 16);
+  leader.latest = 1000;  // A rebuilt cluster may have a lower term.
+  EXPECT_EQ(successes_of_16(), 16);
+  leader.has_rival = true;
+  EXPECT_EQ(successes_of_16(), 0);
 }
 
 TEST_F(Sync, the_loop_syncs_at_start_and_at_every_change) {
