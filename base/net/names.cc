@@ -2,6 +2,7 @@
 
 #include <netdb.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <boost/asio/ip/tcp.hpp>
@@ -151,8 +152,14 @@ class ResolverPool {
 };
 
 ResolverPool& resolver_pool() {
-  static auto* const resolver_pool =
+  static auto* resolver_pool =
       new ResolverPool;  // Never destroyed, because its threads run until the process ends.
+  // A forked child, such as a Watchdog, has none of the pool's threads.
+  static pid_t owner = ::getpid();
+  if (owner != ::getpid()) {
+    owner = ::getpid();
+    resolver_pool = new ResolverPool;
+  }
   return *resolver_pool;
 }
 

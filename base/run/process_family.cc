@@ -6,9 +6,11 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <optional>
 #include <sstream>
 #include <string>
 #include <utility>
@@ -23,7 +25,29 @@ struct Kin {
   pid_t parent = 0;
   pid_t group = 0;
   char state = 0;
+  int threads = 0;
+  std::uint64_t started = 0;  ///< Clock ticks since boot.
 };
+
+/// Returns "" if the process is gone or hidden.
+std::string read_process_file(pid_t pid, const char* name) {
+  std::string text;
+  std::getline(std::ifstream("/proc/" + std::to_string(pid) + "/" + name), text, '\0');
+  return text;
+}
+
+/// See proc_pid_stat(5). The second field is any name in parentheses.
+std::optional<Kin> kin_of(pid_t pid) {
+  constexpr int fields_between_group_and_threads = 14;
+  const std::string stat = read_process_file(pid, "stat");
+  std::istringstream fields(stat.substr(stat.rfind(')') + 1));
+  Kin kin;
+  std::string skipped;
+  fields >> kin.state >> kin.parent >> kin.group;
+  for (int field = 0; field < fields_between_group_and_threads; ++field) fields >> skipped;
+  if (fields >> kin.threads >> skipped >> kin.started) return kin;
+  return std::nullopt;
+}
 
 /// The parent and group of every process visible in /proc.
 std::map<pid_t, Kin> read_kin() {
@@ -32,12 +56,8 @@ std::map<pid_t, Kin> read_kin() {
   for (std::filesystem::directory_iterator at("/proc", error), end; at != end;
        at.increment(error)) {
     const auto pid = parse_u64(at->path().filename().string());
-    std::string stat;
-    if (!pid || !std::getline(std::ifstream(at->path() / "stat"), stat, '\0')) continue;
-    // pid (any name) state parent group
-    std::istringstream fields(stat.substr(stat.rfind(')') + 1));
-    if (Kin kin; fields >> kin.state >> kin.parent >> kin.group)
-      all[static_cast<pid_t>(*pid)] = kin;
+    if (!pid) continue;
+    if (const auto kin = kin_of(static_cast<pid_t>(*pid))) all[static_cast<pid_t>(*pid)] = *kin;
   }
   return all;
 }
@@ -162,6 +182,43 @@ bool ProcessFamily::is_any_left() {
   std::erase_if(processes_, is_gone_after_reaping);
   refresh();
   return !groups_.empty() || !processes_.empty();
+}
+
+bool ProcessFamily::may_be_survivor(pid_t adopted) const {
+  if (daemons_.contains(adopted)) return false;
+  const auto is_like_ours = [adopted](const char* file) {
+    return read_process_file(adopted, file) == read_process_file(::getpid(), file);
+  };
+  const auto self = kin_of(::getpid());
+  const auto kin = kin_of(adopted);
+  if (!self || !kin) return true;
+  if (kin->started < self->started || (kin->state == 'Z' && kin->threads == 1)) return false;
+  // Two watchdogs whose parents were killed together must not wait for each other.
+  if (is_like_ours("comm")) return false;
+  if (::getsid(adopted) == ::getsid(0) || groups_.contains(kin->group)) return true;
+  // A signal to a shared group also kills a program such as su, which waits for its child in
+  // another session. That child then looks like a daemon.
+  return parent_.shares_group && is_like_ours("cgroup");
+}
+
+/// The kernel gives the command's orphans to the reaper that has adopted this process. So every
+/// survivor is a child of that reaper, or descends from one.
+Survivors ProcessFamily::find_survivors() {
+  const pid_t reaper = ::getppid();
+  if (reaper == parent_.pid) return Survivors::possible;  // The parent is still exiting.
+  const std::set<pid_t> adopted = children_of(reaper);
+  if (adopted.empty() && reaper == ::getppid()) return Survivors::unknowable;
+  if (!adopted.contains(::getpid()) ||
+      std::ranges::any_of(adopted, [this](pid_t pid) { return may_be_survivor(pid); }) ||
+      (is_any_left() && !has_only_zombies())) {
+    return Survivors::possible;
+  }
+  // A process may have forked and exited meanwhile. One more listing is not enough to notice that,
+  // because it can skip the entry after a child that is being reaped.
+  for (int listing = 0; listing < 2; ++listing) {
+    if (children_of(reaper) != adopted) return Survivors::possible;
+  }
+  return Survivors::none;
 }
 
 bool ProcessFamily::has_only_zombies() const {

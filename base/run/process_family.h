@@ -7,6 +7,7 @@
 
 #include <sys/types.h>
 
+#include <cstdint>
 #include <set>
 
 namespace conclave {
@@ -24,6 +25,13 @@ struct FamilyParent {
   bool shares_group = false;  ///< The command starts in `group`.
   /// Descendants that do not belong to the command, and their groups.
   std::set<pid_t> other_children;
+};
+
+/// What is known about a command's processes after the death of its parent.
+enum class Survivors : std::uint8_t {
+  none,
+  possible,
+  unknowable,  ///< /proc is missing, or hides processes.
 };
 
 class ProcessFamily {
@@ -47,8 +55,13 @@ class ProcessFamily {
   void exclude(pid_t daemon);
   /// Whether some members are in a group with other processes.
   bool shares_a_group() const { return parent_.shares_group || !daemon_groups_.empty(); }
+  /// Also considers descendants that lost their parents before they were seen, and so are no
+  /// members. Unrelated orphans may look the same, so none of them is signalled. Requires: the
+  /// parent forked this process before the command, and has died.
+  Survivors find_survivors();
 
  private:
+  bool may_be_survivor(pid_t adopted) const;
   void add(pid_t pid);
   void refresh();
   void signal_members(int in_shared_group, int in_other_groups);

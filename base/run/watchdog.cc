@@ -11,8 +11,12 @@
 #include <chrono>
 #include <csignal>
 #include <cstdint>
+#include <functional>
+#include <optional>
+#include <utility>
 
 #include "base/run/clock.h"
+#include "base/run/process.h"
 #include "base/run/process_family.h"
 
 namespace conclave {
@@ -31,9 +35,46 @@ void tell_watchdog(const Descriptor& leash, WatchdogMessage message) {
   [[maybe_unused]] const auto written = ::write(leash.get(), &message, sizeof message);
 }
 
-/// Runs in the forked child, so it may take no lock except the allocator's, which is fork-safe.
+/// Follows the family until the parent dies, and returns the last deadline. Returns nullopt if the
+/// deadline comes first.
+std::optional<Nanos> await_parent_death(const Clock& clock, ProcessFamily& family, Nanos deadline) {
+  for (pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};;) {
+    family.is_any_left();  // Finds new orphans, and forgets PIDs that may be reused.
+    WatchdogMessage message;
+    if (::poll(&input, 1, watchdog_poll_ms) <= 0) {
+      if (clock.boot_now() >= deadline) return std::nullopt;
+    } else if (::read(STDIN_FILENO, &message, sizeof message) <= 0) {
+      return deadline;
+    } else if (message.daemon == 0) {
+      deadline = message.deadline;
+    } else {
+      family.exclude(static_cast<pid_t>(message.daemon));
+    }
+  }
+}
+
+void terminate_family(const Clock& clock, ProcessFamily& family, Nanos kill_at) {
+  family.send_signal(SIGTERM);
+  while (family.is_any_left() && family.find_survivors() != Survivors::none) {
+    // Once the parent is dead, an orphan in a shared group can no longer be recognised.
+    if (family.shares_a_group()) family.send_signal(0);
+    ::poll(nullptr, 0, watchdog_poll_ms);
+    if (clock.boot_now() >= kill_at) return family.send_signal(SIGKILL);
+  }
+}
+
+bool await_certain_end(const Clock& clock, ProcessFamily& family, Nanos deadline) {
+  for (; clock.boot_now() < deadline; ::poll(nullptr, 0, watchdog_poll_ms)) {
+    const Survivors survivors = family.find_survivors();
+    if (survivors != Survivors::possible) return survivors == Survivors::none;
+  }
+  return false;
+}
+
+/// Runs in the forked child. Until the family has ended, it may take no lock except the
+/// allocator's, which is fork-safe.
 [[noreturn]] void keep_watch(const Clock& clock, int leash, Nanos deadline, Nanos grace,
-                             FamilyParent parent) {
+                             FamilyParent parent, const std::function<void()>& release) {
   sigset_t all;
   sigfillset(&all);
   ::sigprocmask(SIG_SETMASK, &all, nullptr);
@@ -42,31 +83,25 @@ void tell_watchdog(const Descriptor& leash, WatchdogMessage message) {
   ::closefrom(STDIN_FILENO + 1);
   pid_t group = 0;
   if (::read(STDIN_FILENO, &group, sizeof group) != sizeof group) ::_exit(0);
-  pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
   parent.other_children.insert(::getpid());
-  for (ProcessFamily family(group, parent); family.is_any_left();) {
-    // Once the parent is dead, an orphan in a shared group can no longer be recognised.
-    if (input.fd < 0 && family.shares_a_group()) family.send_signal(0);
-    if (::poll(&input, 1, watchdog_poll_ms) <= 0) {
-      if (clock.boot_now() < deadline) continue;
-      family.send_signal(SIGKILL);
-      break;
-    }
-    if (WatchdogMessage message; ::read(STDIN_FILENO, &message, sizeof message) > 0) {
-      if (message.daemon == 0) deadline = message.deadline;
-      if (message.daemon != 0) family.exclude(static_cast<pid_t>(message.daemon));
-      continue;
-    }
-    family.send_signal(SIGTERM);
-    deadline = std::min(deadline, clock.boot_now() + grace);
-    input.fd = -1;
+  ProcessFamily family(group, std::move(parent));
+  const std::optional<Nanos> last_deadline = await_parent_death(clock, family, deadline);
+  if (!last_deadline) {
+    family.send_signal(SIGKILL);
+    ::_exit(0);
+  }
+  terminate_family(clock, family, std::min(*last_deadline, clock.boot_now() + grace));
+  if (release && await_certain_end(clock, family, *last_deadline)) {
+    open_standard_descriptors();
+    release();
   }
   ::_exit(0);
 }
 
 }  // namespace
 
-Result<Watchdog> Watchdog::start(Nanos deadline, Nanos grace, FamilyParent parent) {
+Result<Watchdog> Watchdog::start(Nanos deadline, Nanos grace, FamilyParent parent,
+                                 const std::function<void()>& release) {
   const Clock& clock = system_clock();
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return fail_errno("create", "a pipe for a watchdog", errno);
@@ -74,7 +109,7 @@ Result<Watchdog> Watchdog::start(Nanos deadline, Nanos grace, FamilyParent paren
   Descriptor ours(ends[1]);
   const pid_t pid = ::fork();
   if (pid < 0) return fail_errno("start", "a watchdog", errno);
-  if (pid == 0) keep_watch(clock, theirs.get(), deadline, grace, std::move(parent));
+  if (pid == 0) keep_watch(clock, theirs.get(), deadline, grace, std::move(parent), release);
   ::setpgid(pid, pid);  // Own process group, so signals to our group miss the watchdog.
   return Watchdog(pid, std::move(ours));
 }

@@ -5,6 +5,7 @@
 
 #include <sys/types.h>
 
+#include <functional>
 #include <utility>
 
 #include "base/core/duration.h"
@@ -19,8 +20,11 @@ class Watchdog {
   /// Start the watchdog before the process group, so that the group never runs unwatched, then
   /// start the group's leader with leash() as ProcessOptions::announce_to. The group gets SIGKILL
   /// at `deadline` (Clock::boot_now()). If this program dies earlier, the group gets SIGTERM, then
-  /// SIGKILL within `grace`.
-  static Result<Watchdog> start(Nanos deadline, Nanos grace, FamilyParent parent = {});
+  /// SIGKILL within `grace`. If the watchdog is then certain, before the deadline, that no process
+  /// of the command survives, it calls `release`. That runs in a fork of this process, which has
+  /// none of its other threads and descriptors.
+  static Result<Watchdog> start(Nanos deadline, Nanos grace, FamilyParent parent = {},
+                                const std::function<void()>& release = {});
   pid_t pid() const { return pid_; }
   int leash() const { return leash_.get(); }
   /// Moves the deadline. Requires: the group's leader has been started.

@@ -67,9 +67,9 @@ Result<void> ChildCommand::start(ProcessOptions options, const Supervision& supe
   shares_group_ = has_terminal_ && !supervision.intercepts_keys && can_list_children();
   if (shares_group_ || supervision.awaits_background) ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   FamilyParent parent{::getpid(), ::getpgrp(), shares_group_, descendants_and_their_groups()};
-  CONCLAVE_TRY_ASSIGN(
-      Watchdog watchdog,
-      Watchdog::start(supervision.deadline.value_or(Nanos::max()), supervision.grace, parent));
+  CONCLAVE_TRY_ASSIGN(Watchdog watchdog,
+                      Watchdog::start(supervision.deadline.value_or(Nanos::max()),
+                                      supervision.grace, parent, supervision.release));
   parent.other_children.insert(watchdog.pid());
   if (supervision.awaits_background) nohup_.prepare(options);
   options.capture_output = false;

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <functional>
 #include <optional>
 
 #include "base/run/condition.h"
@@ -30,6 +31,8 @@ struct Supervision {
   bool intercepts_keys = false;
   /// While the command runs, its descendants get no signal but SIGKILL.
   bool spares_descendants = false;
+  /// The Watchdog calls it if this process is killed, once all of the work has certainly ended.
+  std::function<void()> release = {};
 };
 
 /// A command that may have to be ended. Loop thread only; must outlive its tasks. It reaps all

@@ -107,6 +107,7 @@ Task<Result<AcquireResponse>> LeasedCommand::request(AcquireRequest request) {
 /// stopping the command.
 Task<void> LeasedCommand::hold(Lease lease) {
   grace_if_lost_ = std::min(options_.grace, lease.time / 4);
+  release_if_killed_ = lease.release_if_killed;
   lost_because_.clear();
   phase_ = Phase::holding;
   note_granted(lease, lease.asked_at);
@@ -155,7 +156,10 @@ Result<void> LeasedCommand::start(ProcessOptions process) {
   process.argv = options_.command.argv;
   process.descriptors = options_.command.descriptors;
   Supervision supervision{.grace = options_.grace, .awaits_background = options_.awaits_background};
-  if (valid_until_ != unlimited_time) supervision.deadline = valid_until_;
+  if (valid_until_ != unlimited_time) {
+    supervision.deadline = valid_until_;
+    supervision.release = [this] { release_abandoned_lease(client_, release_if_killed_); };
+  }
   return child_.start(std::move(process), supervision);
 }
 

@@ -20,6 +20,7 @@
 #include "cli/commands/agent_tasks.h"
 #include "cli/commands/child_command.h"
 #include "cli/commands/child_process.h"
+#include "cli/commands/locks/lease_release.h"
 #include "cli/commands/reporter.h"
 #include "cli/commands/wait_monitor.h"
 
@@ -80,6 +81,8 @@ struct Lease {
   AgentTasks::Query name;  ///< Query parameters that identify the lease.
   Nanos time{};
   Nanos asked_at{};  ///< Clock::boot_now() just before the lease was requested.
+  /// The watchdog sends these if this process is killed, once all of the work has ended.
+  std::vector<ReleaseRequest> release_if_killed;
 };
 
 class LeasedCommand {
@@ -187,6 +190,7 @@ class LeasedCommand {
   std::uint64_t runs_ = 0;  ///< Number of finished runs.
   Nanos valid_until_ = unlimited_time;
   Nanos grace_if_lost_{};
+  std::vector<ReleaseRequest> release_if_killed_;
   std::string lost_because_;   ///< Why the lease was lost; "" if it was not.
   std::string renewal_error_;  ///< Why the last renewal failed; "" if it did not.
   std::optional<int> exit_code_;

@@ -12,6 +12,7 @@
 
 #include "api/model/lock_keys.h"
 #include "cli/commands/agent_tasks.h"
+#include "cli/commands/locks/lease_release.h"
 
 namespace conclave::cli {
 
@@ -50,6 +51,10 @@ class Claim {
   /// Blocks like attempt(), and updates `index` for the next call. False if it was lost.
   virtual Task<Result<bool>> still_held(std::uint64_t* index, Nanos wait) = 0;
   virtual Task<Result<void>> release() = 0;
+  /// The requests that must precede the end of `session`, so that no lock-delay keeps others out.
+  virtual std::vector<ReleaseRequest> release_requests(const std::string& /*session*/) const {
+    return {};
+  }
   /// Removes the key unless others use it.
   virtual Task<Result<CleanUp>> clean_up() = 0;
 };

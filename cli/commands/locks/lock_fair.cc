@@ -127,10 +127,14 @@ Result<Nanos> read_lease_time(const ParsedFlags& flags) {
 }
 
 Lease fair_lease(const LockOptions& options, const AcquireResponse& granted) {
-  return {.renewal_path = lock_path(options) + "/renew",
-          .name = {{"fence", std::string(trim_spaces(granted.response.body))}},
-          .time = options.ttl,
-          .asked_at = granted.asked_at};
+  Lease lease{.renewal_path = lock_path(options) + "/renew",
+              .name = {{"fence", std::string(trim_spaces(granted.response.body))}},
+              .time = options.ttl,
+              .asked_at = granted.asked_at,
+              .release_if_killed = {}};
+  // A run of `once` whose lock ends without a report counts as lost.
+  lease.release_if_killed.push_back({"DELETE", lock_path(options), all_holds(lease)});
+  return lease;
 }
 
 Task<Result<LeasedCommand::End>> run_with_fair_lock(LeasedCommand* command,

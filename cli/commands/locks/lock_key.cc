@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "api/model/kv.h"
 #include "api/rest/names.h"
@@ -69,6 +70,11 @@ class KeyClaim final : public Claim {
     CONCLAVE_CO_TRY(in_context("failed to release lock",
                                co_await agent_.change("PUT", path_, with_session("release"))));
     co_return Result<void>();
+  }
+
+  std::vector<ReleaseRequest> release_requests(const std::string& session) const override {
+    return {ReleaseRequest{
+        "PUT", path_, {{"flags", std::to_string(lock_flags)}, {"release", session}}}};
   }
 
   Task<Result<CleanUp>> clean_up() override {

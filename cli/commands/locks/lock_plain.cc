@@ -131,7 +131,13 @@ class PlainRun {
     CONCLAVE_CO_TRY_ASSIGN(auto created, decode_answer<CreatedSession>(answer));
     session_ = std::move(created.id);
     if (session_.empty()) co_return fail(ErrorCode::failed, "the response has no ID");
-    co_await command_.hold({"/v1/session/renew/" + session_, {}, lease_time_standard, asked_at});
+    Lease lease{"/v1/session/renew/" + session_,
+                {},
+                lease_time_standard,
+                asked_at,
+                claim_->release_requests(session_)};
+    lease.release_if_killed.push_back({"PUT", "/v1/session/destroy/" + session_});
+    co_await command_.hold(std::move(lease));
     co_return Result<void>();
   }
 

@@ -78,7 +78,10 @@ class TakeRun {
     process.environment = {"CONCLAVE_TASK=" + name};
     process.input = std::move(task.response.body);
     AgentTasks::Query query = {{"task", name}};
-    co_await command_.hold({path_ + "/renew", query, options_.lease, task.asked_at});
+    // As after an expired lease, the attempt counts and the task is delivered again at once.
+    const ReleaseRequest give_back{"PUT", path_ + "/return", {{"task", name}, {"pause", "0s"}}};
+    Lease lease{path_ + "/renew", query, options_.lease, task.asked_at, {give_back}};
+    co_await command_.hold(std::move(lease));
     const auto end = co_await command_.run(std::move(process));
     if (end == End::lost) {
       co_return not_run("The lease of task " + name + " was lost: " + command_.lost_because());
@@ -146,8 +149,8 @@ const DeclaredCommand queue_take_command(named_wrapper({
   Takes a task and runs COMMAND with the task on standard input. If the command succeeds, the task
   is done; if it fails, the task is redelivered after a backoff. The lease is renewed while the
   command runs. If renewal fails or this program is killed, the command is stopped, and the task is
-  redelivered when the lease expires. SIGINT, SIGTERM and SIGHUP also stop the command; the task is
-  then returned without counting an attempt, whatever the exit code.
+  redelivered, at the latest when the lease expires. SIGINT, SIGTERM and SIGHUP also stop the
+  command; the task is then returned without counting an attempt, whatever the exit code.
 
   The exit code is that of the command; 124 if there was no task in time; 125 if anything else went
   wrong, or another worker has taken over the task. With -all it is 0 when there are no more tasks,
