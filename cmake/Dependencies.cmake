@@ -16,7 +16,6 @@ pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
 # For kubeconfig files.
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-cpp)
-pkg_check_modules(SYSTEMD IMPORTED_TARGET libsystemd)
 # bcrypt, for the passwords of etcd's users.
 pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt)
 # For ZooKeeper's snapshots.

@@ -6,10 +6,6 @@ conclave_library(COLD
        cli_agent_sockaddr cli_agent_discover cli_agent_config cli_commands cli_offline cli_convert
        cli_wrapper daemon_agentless agent_xds daemon_server api_cloud_object_store fmt::fmt
        Threads::Threads)
-if(TARGET PkgConfig::SYSTEMD)
-  target_link_libraries(cli_agent_process PUBLIC PkgConfig::SYSTEMD)
-  target_compile_definitions(cli_agent_process PRIVATE CONCLAVE_HAS_SYSTEMD)
-endif()
 
 # The program, at the top of the build directory.
 conclave_program(NAME conclave SOURCES main.cc DEPS cli_agent_process)

@@ -3,11 +3,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <sys/resource.h>
-#if defined(CONCLAVE_HAS_SYSTEMD)
-#include <systemd/sd-daemon.h>
-#endif
+#include <sys/socket.h>
+#include <sys/un.h>
 
+#include <cerrno>
 #include <chrono>
+#include <cstddef>
 #include <cstdlib>
 #include <string>
 #include <tuple>
@@ -19,6 +20,7 @@
 #include "base/run/blocking/output_queue.h"
 #include "base/run/clock.h"
 #include "base/run/environment.h"
+#include "base/run/file.h"
 #include "base/run/log.h"
 #include "base/run/sharing/memory_budget.h"
 #include "base/run/sharing/resource_limits.h"
@@ -30,13 +32,25 @@ namespace {
 constexpr std::size_t notifications_max = 256;
 constexpr Nanos notification_flush_max = std::chrono::seconds(1);
 
-void send_notification(LogLevel, [[maybe_unused]] std::string_view state) {
-#if defined(CONCLAVE_HAS_SYSTEMD)
-  ::sd_notify(0, std::string(state).c_str());
-#endif
+/// The protocol of sd_notify(3). libsystemd would add seven libraries to every command's start.
+void send_notification(LogLevel, std::string_view state) {
+  const std::string path = variable("NOTIFY_SOCKET");
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  const bool is_abstract = path.starts_with('@');
+  if ((!is_abstract && !path.starts_with('/')) || path.size() > sizeof address.sun_path) return;
+  path.copy(address.sun_path, path.size());
+  if (is_abstract) address.sun_path[0] = '\0';
+  const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + path.size());
+  const Descriptor sender(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  while (sender &&
+         ::sendto(sender.get(), state.data(), state.size(), MSG_NOSIGNAL,
+                  reinterpret_cast<const ::sockaddr*>(&address), size) < 0 &&
+         errno == EINTR) {
+  }
 }
 
-/// sd_notify() blocks while systemd does not read its socket.
+/// Sending blocks while systemd does not read its socket.
 OutputQueue& notifications() {
   static OutputQueue* const queue = [] {
     std::ignore = std::atexit(flush_systemd_notifications);

@@ -1,14 +1,17 @@
 #include "cli/agent/process/surroundings.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <utility>
-#if defined(CONCLAVE_HAS_SYSTEMD)
-#include <systemd/sd-daemon.h>
-#endif
+
+#include "base/core/text.h"
+#include "base/run/environment.h"
 
 namespace conclave::cli {
 
@@ -20,10 +23,11 @@ constexpr int signs_in_limit = 4;
 }  // namespace
 
 Nanos watchdog_limit() {
-  std::uint64_t micros = 0;
-#if defined(CONCLAVE_HAS_SYSTEMD)
-  if (::sd_watchdog_enabled(0, &micros) <= 0) micros = 0;
-#endif
+  // The rules are those of sd_watchdog_enabled(3).
+  const std::string pid = variable("WATCHDOG_PID");
+  if (!pid.empty() && parse_i64(pid) != ::getpid()) return {};
+  const std::int64_t micros = parse_i64(variable("WATCHDOG_USEC")).value_or(0);
+  if (micros < 0 || micros > Nanos::max() / std::chrono::microseconds(1)) return {};
   return std::chrono::microseconds(micros);
 }
 

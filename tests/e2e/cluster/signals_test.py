@@ -75,12 +75,12 @@ class Signals(unittest.TestCase):
             self.assertFalse(path.exists())
 
     def test_it_tells_systemd_when_it_serves(self):
-        with tempfile.TemporaryDirectory() as scratch:
-            path = os.path.join(scratch, "notify")
+        path = os.path.join(self.enterContext(tempfile.TemporaryDirectory()), "notify")
+        for name, address in ((path, path), (f"@{path}", f"\0{path}")):
             with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as notify:
-                notify.bind(path)
+                notify.bind(address)
                 notify.settimeout(60)
-                os.environ["NOTIFY_SOCKET"] = path
+                os.environ["NOTIFY_SOCKET"] = name
                 try:
                     server = ServerProcess().start()
                 finally:
