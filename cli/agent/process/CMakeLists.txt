@@ -13,5 +13,8 @@ conclave_link_cold_libraries_last(conclave)
 if(NOT CONCLAVE_SANITIZE)
   # Writes cost about a tenth less CPU than with glibc's allocator, and memory stays smaller.
   target_link_libraries(conclave PRIVATE ${JEMALLOC})
+  # The loader searches the libraries in order, and these define three quarters of the symbols. They
+  # must follow jemalloc, which replaces malloc and operator new.
+  target_link_libraries(conclave PRIVATE ${OPENSSL_CRYPTO_LIBRARY} -lstdc++ -lc)
 endif()
 set_target_properties(conclave PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}")
