@@ -14,6 +14,7 @@ extern "C" {  // Missing in the headers of glibc 2.36.
 #include <cerrno>
 #include <charconv>
 #include <csignal>
+#include <fstream>
 #include <string_view>
 #include <utility>
 
@@ -377,8 +378,14 @@ Task<Result<ProcessResult>> run_process(Loop& loop, ProcessOptions options) {
 
 std::vector<int> inheritable_descriptors() {
   constexpr int looked_at_max = 1024;  // Shells choose numbers below 256.
+  int table_size = looked_at_max;
+  std::ifstream status("/proc/self/status");
+  for (std::string word; status >> word && word != "FDSize:";) {
+  }
+  status >> table_size;
+  status.close();
   std::vector<int> found;
-  for (int one = STDERR_FILENO + 1; one < looked_at_max; ++one) {
+  for (int one = STDERR_FILENO + 1; one < std::min(table_size, looked_at_max); ++one) {
     if (::fcntl(one, F_GETFD) == 0) found.push_back(one);
   }
   return found;

@@ -25,6 +25,12 @@ std::string_view program_name(std::string_view path) {
   return slash == std::string_view::npos ? path : path.substr(slash + 1);
 }
 
+bool names_declared_command(const Arguments& arguments) {
+  return !arguments.empty() && std::ranges::any_of(declared_commands(), [&](const Command& one) {
+    return std::string_view(one.name).substr(0, one.name.find(' ')) == arguments.front();
+  });
+}
+
 int run(int argc, char** argv) {
   const std::string name(program_name(argc > 0 ? argv[0] : "conclave"));
   // From the archive, the process would have the name of its loader.
@@ -53,7 +59,10 @@ int run(int argc, char** argv) {
                     ::isatty(STDOUT_FILENO) == 1,
                     name == "consul"};
   const Arguments arguments(argv + std::min(argc, 1), argv + argc);
-  const DeclaredCommand agent(agent_command());
+  // The agent's flags come from the table of all settings, which other commands need not build.
+  if (!names_declared_command(arguments)) {
+    const DeclaredCommand agent(agent_command());
+  }
   const int code = dispatch(declared_commands(), name, terminal, arguments);
   std::cout.flush();
   if (has_abandoned_threads()) std::quick_exit(code);
