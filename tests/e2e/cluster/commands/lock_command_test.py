@@ -200,8 +200,8 @@ class LockCommand(unittest.TestCase):
         process, _ = self.holder("crash")
         journal = self.path("journal")
         heir = self.begin("crash", f"echo mine >> {journal}")
-        process.kill()
         self.assertFalse(journal.exists())
+        process.kill()
         self.assertEqual(heir.wait(timeout=TAKE_OVER_DEADLINE_S), 0)
         self.assertEqual(journal.read_text(), "mine\n")
 
