@@ -115,6 +115,7 @@ Task<void> Connection::run(std::shared_ptr<Connection> self, std::unique_ptr<Res
       self->transport_.cancel_at_end({});
       self->phase_since_ = self->server_->clock.boot_now();
       latency.observe(self->phase_since_ - began);
+      if (self->is_sent_after_dispatch(response)) co_await self->await_end_of_dispatch();
       if (self->closed_) break;
       next = self->write(response);
     }

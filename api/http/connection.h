@@ -137,6 +137,11 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   void flush_multiplexer();
 
   // Writing (connection_write.cc).
+  /// Whether the response should wait until the other ready connections have been handled. The
+  /// kernel's copy of a body evicts the handlers' code and data from the processor's caches.
+  bool is_sent_after_dispatch(const Response& response) const;
+  /// Resumes after the current batch of events, in a turn of this connection's client.
+  Task<void> await_end_of_dispatch();
   /// Takes the response, except one that parks, and sends it. Next::write: call write_on().
   Next write(Response& response);
   /// Sends what write() could not send at once.

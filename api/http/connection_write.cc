@@ -1,4 +1,6 @@
 #include <fmt/format.h>
+#include <boost/asio/async_result.hpp>
+#include <boost/asio/deferred.hpp>
 #include <utility>
 
 #include "api/http/body_stream.h"
@@ -57,6 +59,23 @@ Framing Connection::frame(const Response& response) {
 
 Connection::Next Connection::next_after(const Framing& framing) const {
   return framing.close || server_->stopping ? Next::close : Next::read;
+}
+
+bool Connection::is_sent_after_dispatch(const Response& response) const {
+  // write() keeps a copy of a smaller body instead.
+  const std::size_t size = bytes_of(response).size();
+  return size > joined_body_bytes_max && size <= kept_bytes_max && input_.empty() && !kept_ &&
+         server_->readiness->is_dispatching();
+}
+
+Task<void> Connection::await_end_of_dispatch() {
+  co_await boost::asio::async_initiate<const boost::asio::deferred_t, void()>(
+      [this](auto resume) { server_->readiness->after_dispatch(std::move(resume)); },
+      boost::asio::deferred);
+  // The request has had its turn, so the client is charged for the sending but does not wait again.
+  Flow flow = share_->flow();
+  flow.is_vital = true;
+  Scheduler::of(server_->loop.executor()).try_turn(flow);
 }
 
 Connection::Next Connection::write(Response& response) {

@@ -248,6 +248,32 @@ TEST(Responses, larger_than_the_socket_buffers_arrive_whole) {
   EXPECT_EQ(reply.body, *large);
 }
 
+TEST(Responses, to_one_batch_of_requests_reach_their_clients_in_order) {
+  TestServer server;
+  server.answer_text("/small", "small");
+  const std::string body(30'000, 'x');
+  server.answer_text("/large", body);
+  TestClient plain(server.port());
+  TestClient pipelining(server.port());
+  TestClient half_closed(server.port());
+  TestClient gone(server.port());
+  for (TestClient* client : {&plain, &pipelining, &half_closed, &gone})
+    ASSERT_EQ(client->ask(get("/small")).body, "small");
+  // The loop is busy meanwhile, so it finds all requests at once.
+  server.on_loop([&] {
+    for (TestClient* client : {&gone, &plain, &half_closed}) client->send(get("/large"));
+    pipelining.send(get("/large") + get("/small") + get("/large"));
+    half_closed.shut_writing();
+    gone.close();
+  });
+  for (TestClient* client : {&plain, &pipelining, &half_closed})
+    EXPECT_EQ(client->reply().body, body);
+  EXPECT_EQ(pipelining.reply().body, "small");
+  EXPECT_EQ(pipelining.reply().body, body);
+  EXPECT_EQ(plain.ask(get("/small")).body, "small");
+  EXPECT_TRUE(half_closed.closed());
+}
+
 TEST(Responses, on_a_unix_socket_are_the_same) {
   TestServer server;
   server.answer("/", describe);
