@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -74,19 +75,29 @@ class Memtable {
   };
   /// For each level, the last link before a key.
   using Path = std::array<Link*, height_max>;
+  /// A key's place in the hash index.
+  struct Slot {
+    std::size_t bucket;
+    std::uint16_t filter_bits;
+  };
+  /// The unused end of a block.
+  using Arena = std::span<char>;
 
-  std::atomic<Node*>& bucket_of(std::string_view key) const;
-  static Node* find_in(const std::atomic<Node*>& bucket, std::string_view key);
+  Slot slot_of(std::string_view key) const;
+  Node* find_in(Slot slot, std::string_view key) const;
   /// Returns the first node from `key` on, or nullptr.
   Node* seek(std::string_view key, Path& path) const;
   Path stamp_path(std::string_view key);
-  void insert(std::atomic<Node*>& bucket, std::string_view key, Row row);
+  void insert(Slot slot, std::string_view key, Row row);
   void replace(Node& node, Row row);
   Version* make_version(Row row, const Version* earlier);
-  void* allocate(std::size_t bytes);
+  void* allocate(Arena& arena, std::size_t bytes);
 
   mutable std::array<Link, height_max> head_{};
-  mutable std::vector<std::atomic<Node*>> buckets_;
+  std::vector<std::atomic<Node*>> buckets_;
+  /// A Bloom filter for each bucket. Most lookups find nothing, and each node that they would pass
+  /// is a cache miss.
+  std::vector<std::atomic<std::uint16_t>> filters_;
   /// By first byte: whether such a key was written. Most requests scan a table that is empty.
   std::array<std::atomic<bool>, 256> has_table_{};
   std::atomic<const Mark*> newest_ = nullptr;
@@ -96,8 +107,10 @@ class Memtable {
   std::size_t memory_bytes_ = 0;
   std::int64_t growth_bytes_ = 0;
   std::vector<std::unique_ptr<char[]>> blocks_;
-  char* free_ = nullptr;
-  std::size_t free_bytes_ = 0;
+  // A search reads no rows, and mostly nodes with several links. Apart, these fill few pages.
+  Arena tall_nodes_;
+  Arena short_nodes_;
+  Arena rows_;
 };
 
 }  // namespace conclave::daemon
