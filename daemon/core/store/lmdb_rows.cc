@@ -169,10 +169,10 @@ bool RowReading::assemble(const ChunkedRow& row, std::string& out) {
     const std::string name = chunk_key(row.chunk_id, number);
     MDB_val chunk = as_value(name);
     MDB_val value{};
-    const int code = mdb_cursor_get(cursor.get(), &chunk, &value, MDB_SET);
+    const int code = mdb_cursor_get(cursor.get(), &chunk, &value, number == 0 ? MDB_SET : MDB_NEXT);
     if (code == MDB_NOTFOUND) return false;
     if (code != 0) die_lmdb("read a row chunk", environment_, code);
-    if (!fits_in_page(name, as_view(value))) return false;
+    if (as_view(chunk) != name || !fits_in_page(name, as_view(value))) return false;
     if (read_ahead_) read_ahead_->note(value.mv_data);
     out.append(as_view(value));
   }
