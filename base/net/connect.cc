@@ -1,14 +1,23 @@
 #include "base/net/connect.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/posix/basic_stream_descriptor.hpp>
 #include <cerrno>
+#include <cstddef>
+#include <cstdint>
+#include <list>
 #include <memory>
 #include <utility>
 
+#include "base/core/host_port.h"
+#include "base/net/address.h"
+#include "base/net/tls/tls_error.h"
 #include "base/run/clock.h"
 #include "base/run/condition.h"
 
@@ -33,15 +42,28 @@ struct ConnectRace {
   int end = 0;  ///< ETIMEDOUT or ECANCELED, once the timer has expired or was cancelled.
 };
 
+/// A probe waits for this many of its latest attempts.
+constexpr std::size_t probe_attempts_max = 4;
+
+enum class TcpOpening : std::uint8_t { whole, half };
+
+/// Delays the handshake's last ACK, and makes close() send a reset in its place.
+void keep_half_open(int descriptor) {
+  set_socket_option(descriptor, IPPROTO_TCP, TCP_QUICKACK, 0);
+  const linger reset{.l_onoff = 1, .l_linger = 0};
+  ::setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+}
+
 class ConnectAttempt {
  public:
   /// Starts to connect. The socket is registered with the loop only if there is a need to wait.
   ConnectAttempt(Loop& loop, const StreamEndpoint& endpoint,
-                 const std::shared_ptr<ConnectRace>& race)
+                 const std::shared_ptr<ConnectRace>& race, TcpOpening opening = TcpOpening::whole)
       : watched_(loop.executor()),
         socket_(
             ::socket(endpoint.protocol().family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)) {
     const auto size = static_cast<socklen_t>(endpoint.size());
+    if (socket_ && opening == TcpOpening::half) keep_half_open(socket_.get());
     if (!socket_ || ::connect(socket_.get(), endpoint.data(), size) != 0) result_ = errno;
     if (is_pending()) result_ = connect_result(socket_.get());
     if (is_pending()) watch(race);
@@ -131,6 +153,35 @@ Task<ConnectOutcome> connect_to_first(Loop* loop, std::vector<StreamEndpoint> en
     co_await race->changed.wait_for(has_next ? next_at - now : Nanos(std::chrono::minutes(1)));
     for (ConnectAttempt& attempt : attempts) attempt.update();
   }
+}
+
+Task<Result<bool>> probe_kernel(Loop* loop, std::string address, Nanos time) {
+  const HostPort target = split_host_port(address).value_or(HostPort{});
+  boost::system::error_code invalid;
+  const auto ip = boost::asio::ip::make_address(target.host, invalid);
+  if (invalid) co_return fail(ErrorCode::bad_request, "not an IP address and a port: " + address);
+  const StreamEndpoint endpoint = boost::asio::ip::tcp::endpoint(ip, target.port);
+  const auto race = std::make_shared<ConnectRace>(*loop);
+  std::list<ConnectAttempt> attempts;
+  for (; time > Nanos{}; time -= attempt_delay) {
+    if (attempts.size() == probe_attempts_max) attempts.pop_front();
+    attempts.emplace_back(*loop, endpoint, race, TcpOpening::half);
+    const Nanos next_at = system_clock().boot_now() + attempt_delay;
+    for (;;) {
+      const Nanos left = next_at - system_clock().boot_now();
+      for (ConnectAttempt& attempt : attempts) {
+        attempt.update();
+        const int error = attempt.result();
+        if (error == 0 || error == ECONNREFUSED || error == ECONNRESET) co_return true;
+        // A host that does not answer ARP is reported as unreachable.
+        if (error != EINPROGRESS && error != EHOSTUNREACH)
+          co_return fail(ErrorCode::io, system_error(error));
+      }
+      if (left <= Nanos{}) break;
+      co_await race->changed.wait_for(left);
+    }
+  }
+  co_return false;
 }
 
 }  // namespace conclave

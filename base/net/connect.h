@@ -5,9 +5,11 @@
 /// earlier attempts go on. Loop thread only.
 
 #include <boost/asio/generic/stream_protocol.hpp>
+#include <string>
 #include <vector>
 
 #include "base/core/duration.h"
+#include "base/core/result.h"
 #include "base/run/file.h"
 #include "base/run/loop.h"
 #include "base/run/sleep.h"
@@ -36,5 +38,11 @@ struct ConnectOutcome {
 /// to `deadline` (Clock::boot_now()); cancelling the timer ends all attempts with ECANCELED.
 Task<ConnectOutcome> connect_to_first(Loop* loop, std::vector<StreamEndpoint> endpoints,
                                       Nanos deadline, Timer* timer);
+
+/// Returns whether the kernel at "ip:port" accepts or refuses a connection. It makes a new attempt
+/// for each `attempt_delay` in `time`, so neither TCP's backoff nor a stall of this loop reduces
+/// their number. The handshake is not completed, so the listening process does not wake up.
+/// Fails if this host cannot send, which says nothing about the other one.
+Task<Result<bool>> probe_kernel(Loop* loop, std::string address, Nanos time);
 
 }  // namespace conclave

@@ -1,10 +1,12 @@
 // Wildcard addresses, the order and pace of dialling, and the batches of join lists.
 
 #include <gtest/gtest.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <boost/asio/ip/tcp.hpp>
 #include <cerrno>
+#include <cstring>
 
 #include "base/net/connect.h"
 #include "base/net/join_batch.h"
@@ -68,6 +70,47 @@ struct TestPort {
   Descriptor socket{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   Descriptor filler{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
 };
+
+std::string address_of(const TestPort& port) {
+  boost::asio::ip::tcp::endpoint at;
+  std::memcpy(at.data(), port.at.data(), port.at.size());
+  return "127.0.0.1:" + std::to_string(at.port());
+}
+
+Task<void> run_probe(Loop* loop, std::string address, Nanos time, Result<bool>* answers) {
+  *answers = co_await probe_kernel(loop, std::move(address), time);
+  loop->stop();
+}
+
+Result<bool> probe(const std::string& address, Nanos time = 60s) {
+  Loop loop{"test"};
+  Result<bool> answers;
+  loop.spawn("test", run_probe(&loop, address, time, &answers));
+  loop.run();
+  return answers;
+}
+
+TEST(KernelProbe, takes_a_refusal_for_an_answer_and_resolves_no_name) {
+  EXPECT_TRUE(probe(address_of(TestPort(Manner::refuses))).value());
+  EXPECT_FALSE(probe("localhost:1").has_value());
+  EXPECT_FALSE(probe("").has_value());
+}
+
+TEST(KernelProbe, does_not_wake_the_listener) {
+  // The kernel completes the handshake if this process stalls for 200 ms, so one of ten is enough.
+  int unnoticed = 0;
+  for (int n = 0; n < 10; ++n) {
+    const TestPort port(Manner::accepts);
+    EXPECT_TRUE(probe(address_of(port)).value());
+    pollfd ready{.fd = port.socket.get(), .events = POLLIN, .revents = 0};
+    if (::poll(&ready, 1, 0) == 0) ++unnoticed;
+  }
+  EXPECT_GT(unnoticed, 0);
+}
+
+TEST(KernelProbe, reports_silence_in_real_time) {
+  EXPECT_FALSE(probe(address_of(TestPort(Manner::drops)), 2 * attempt_delay).value());
+}
 
 class Connecting : public testing::Test {
  protected:
