@@ -70,6 +70,7 @@ struct RpcServer::State : std::enable_shared_from_this<State> {
   const std::shared_ptr<RpcHandlerTable> handlers = std::make_shared<RpcHandlerTable>();
   std::list<std::shared_ptr<Served>> served;
   Timer sweep_timer;
+  std::function<void(const RpcPeer&)> hung_up;
 
   std::list<std::pair<RpcRow, RpcHandler>> plain_handlers;  ///< Branches relay calls to these.
   std::vector<State*> branches;
@@ -84,6 +85,12 @@ struct RpcServer::State : std::enable_shared_from_this<State> {
     co_await Served::run(caller, std::move(welcome));
     self->served.erase(at);
     --self->connections;
+    if (!caller->has_hung_up() || self->setting->stopped) co_return;
+    State& main = self->trunk != nullptr ? *self->trunk : *self;
+    main.setting->loop.post([weak = main.weak_from_this(), peer = caller->peer()] {
+      const auto state = weak.lock();
+      if (state && state->hung_up && !state->setting->stopped) state->hung_up(peer);
+    });
   }
 
   /// Serves the connection here, or on a branch.
@@ -182,6 +189,10 @@ void RpcServer::add(const RpcRow& row, RpcHandler handler) {
 void RpcServer::add_lasting(const RpcRow& row, LastingHandler handler) {
   const bool is_first = state_->handlers->add(row, std::move(handler));
   CONCLAVE_ASSERT_WHY(is_first, "a method must have only one handler");
+}
+
+void RpcServer::on_hang_up(std::function<void(const RpcPeer&)> listener) {
+  state_->hung_up = std::move(listener);
 }
 
 void RpcServer::accept(std::shared_ptr<FramedStream> stream, const Hello& hello) {

@@ -7,6 +7,7 @@
 /// agent's connection to the branch with the fewest. A branch relays calls to the handlers
 /// that the main loop got by add(), and needs its own for add_lasting().
 
+#include <functional>
 #include <memory>
 
 #include "api/rpc/lasting_calls.h"
@@ -29,6 +30,9 @@ class RpcServer final : public RpcHandlers {
   /// Each method has one handler.
   void add(const RpcRow& row, RpcHandler handler) override;
   void add_lasting(const RpcRow& row, LastingHandler handler);
+  /// Calls `listener` on this loop when a caller has closed or reset its connection, also at a
+  /// branch. A connection that has timed out is not reported.
+  void on_hang_up(std::function<void(const RpcPeer&)> listener);
   /// Judges and answers a hello for Purpose::rpc, and serves the connection until it ends.
   void accept(std::shared_ptr<FramedStream> stream, const Hello& hello);
   /// Answers new calls with ErrorCode::io, so that they are made elsewhere: this node is stopping.

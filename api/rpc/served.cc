@@ -51,6 +51,8 @@ Task<void> Served::run(std::shared_ptr<Served> self, std::string welcome) {
                                          self->peer_.name, stream->peer(), ended.error().message);
     if (self->setting_->said.is_new(line, system_clock().boot_now())) log_warn("rpc", "{}", line);
   }
+  // An error that comes sooner than any timeout is a reset.
+  self->has_hung_up_ = ended.has_value() || stream->standstill().unheard < silence_rounds - 1;
   stream->close();
   self->abandon_calls();
   self->outbox_.clear();

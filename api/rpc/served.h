@@ -52,6 +52,10 @@ class Served : public std::enable_shared_from_this<Served> {
 
   /// Welcomes the caller and answers until the connection ends.
   static Task<void> run(std::shared_ptr<Served> self, std::string welcome);
+  const RpcPeer& peer() const { return peer_; }
+  /// After run(): the connection has ended for another reason than the silence of the caller's
+  /// host.
+  bool has_hung_up() const { return has_hung_up_; }
   void sweep();
   /// See RpcServer::Pending.
   bool has_replies() const {
@@ -92,6 +96,7 @@ class Served : public std::enable_shared_from_this<Served> {
   std::size_t finite_bodies_ = 0;
   std::size_t tasks_ = 0;  ///< Running handlers, including those of abandoned calls.
   bool may_call_ = true;
+  bool has_hung_up_ = false;
   Condition drained_;
 };
 
