@@ -72,7 +72,10 @@ Task<JobResult> Link::connect_or_renew() {
 }
 
 Nanos Link::until_renewal() {
-  if (paused_ || told_period_ == Nanos{}) return with_spread(options_.renew_period, rng_);
+  if (paused_ || told_period_ == Nanos{}) {
+    // With the default lease this is at most 2.6 s, so the lease outlasts a pause of ten seconds.
+    return options_.renew_period / 10 * 7 + up_to(options_.renew_period / 10, rng_);
+  }
   return std::max(told_renewal_at_ - clock_.boot_now(), Nanos{});
 }
 
