@@ -11,6 +11,7 @@
 #include "base/core/assert.h"
 #include "base/core/format_head.h"
 #include "base/core/reason_text.h"
+#include "base/net/connect.h"
 #include "base/net/dial.h"
 #include "base/run/log.h"
 #include "base/run/sleep.h"
@@ -163,6 +164,7 @@ Server::Server(ServerOptions options, JobRunner& jobs, Files files)
                        },
                    .give_up = options_.give_up,
                    .send_hello = std::bind_front(&Server::send_hello, this),
+                   .probe_host = std::bind_front(&probe_kernel, &main_),
                    .look_at = std::bind_front(&Server::look_at, this),
                    .look_in_backups = std::bind_front(&Server::look_in_backups, this),
                    .send_retirement =
@@ -227,6 +229,7 @@ Server::Server(ServerOptions options, JobRunner& jobs, Files files)
     keyring_changes_.emplace(jobs, rpc_client_, rpc_server_, replica_, raft_, *reader_, keyring_,
                              options_.node_id);
   }
+  rpc_server_.on_hang_up([this](const api::RpcPeer& peer) { membership_.note_hang_up(peer); });
   replica_.connect(rpc_client_, rpc_server_);
   replica_.monitor_progress(metrics_, [this] { return log_identity_.incarnation; });
   snapshot_service_.transfer().connect(rpc_client_, rpc_server_);

@@ -55,6 +55,7 @@ LeaderDuties::LeaderDuties(MembershipParts& parts)
 void LeaderDuties::begin_term() {
   leases_.begin(parts_.lease_time());
   review_.begin();
+  returns_.clear();
   fast_rounds_left_ = rounds_for_all;
 }
 

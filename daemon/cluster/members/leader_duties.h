@@ -6,10 +6,12 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/core/result.h"
@@ -42,6 +44,13 @@ class LeaderDuties {
   AutopilotFacts autopilot_facts();
   const Stability& stability() const { return stability_; }
 
+  /// Brought up to the present state.
+  const MemberIndex& members();
+  std::vector<api::Member> read_servers() { return read_members(members().servers()); }
+  std::string rpc_address_of(const api::Member& member) const;
+  Heard heard_of(const std::string& id, const std::vector<raft::PeerStanding>& peers) const;
+  Task<Result<void>> write(CommandBody body);
+
  private:
   using Changes = std::vector<raft::MembershipChange>;
 
@@ -57,7 +66,6 @@ class LeaderDuties {
   Task<ClusterFacts> look_around(NodeInfo card, ClusterFacts facts);
   Task<std::optional<NodeInfo>> who_answers_at(std::string address);
   Task<void> tell_namesake(NodeInfo newcomer);
-  std::string rpc_address_of(const api::Member& member) const;
   /// Asks it now.
   Task<bool> answers(api::Member member);
   Task<Result<void>> let_go_in_turn(LeaveRequest request);
@@ -69,7 +77,6 @@ class LeaderDuties {
   Task<Result<void>> deregister(std::string name, std::string id);
   Task<Result<void>> change(Changes changes);
   bool is_settled() const;
-  Task<Result<void>> write(CommandBody body);
   void begin_term();
   void end_term();
   /// Once a second: statuses, catalog, autopilot.
@@ -89,16 +96,14 @@ class LeaderDuties {
   Task<void> greet_all(std::vector<std::string> names, Nanos pause);
   Task<bool> greet(api::Member member);
 
-  /// Brought up to the present state.
-  const MemberIndex& members();
   std::vector<api::Member> read_members(const std::vector<std::string>& names);
-  std::vector<api::Member> read_servers() { return read_members(members().servers()); }
   std::vector<api::Member> read_awaited_servers();
   std::vector<std::string> members_to_look_at();
   std::vector<MemberFacts> read_facts(std::span<const std::string> names);
+  /// Returns MemberFacts::back_for. `marked_at` is the revision of silent_host_check(), or 0.
+  Nanos time_since_return(const MemberFacts& facts, std::uint64_t marked_at, Nanos now);
   /// As far as they concern a node that wants to join.
   ClusterFacts cluster_facts(const NodeInfo& card);
-  Heard heard_of(const std::string& id, const std::vector<raft::PeerStanding>& peers) const;
 
   MembershipParts& parts_;
   AsyncMutex turns_;
@@ -117,6 +122,8 @@ class LeaderDuties {
   std::set<std::string> departing_;       ///< Ids whose leave is being carried out.
   std::set<std::string> regaining_vote_;  ///< Ids for ServerFacts::regains_vote.
   std::string blocked_;                   ///< Said last about dead servers that stay.
+  /// By id: the revision of a node's silent_host_check(), and since when it is heard again.
+  std::map<std::string, std::pair<std::uint64_t, Nanos>> returns_;
   Repeats said_;
   Stability stability_;
 };

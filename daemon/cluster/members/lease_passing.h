@@ -20,6 +20,8 @@ class LeasePassing {
 
   /// An agent's renewal.
   Result<LeaseReply> on_renew(const api::RpcPeer& peer, const LeaseRenewal& renewal);
+  /// Skips the rest of the second, because a lease is about to end.
+  void pass_soon() { next_pass_ = Nanos{}; }
   /// Another server's agents, if this one leads.
   Result<LeaseGrant> on_pass(const LeasePass& pass);
 

@@ -68,9 +68,15 @@ Membership::Membership(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers& handler
   api::serve(handlers, renew_node_rpc,
              [this](const api::RpcPeer& peer, const LeaseRenewal& renewal) {
                Result<LeaseReply> reply = passing_.on_renew(peer, renewal);
-               if (reply && reply->passed_on) history().note_served_agent();
+               if (!reply) return reply;
+               const Nanos gap = witness_.note_renewal(renewal.id, peer);
+               if (gap > silence_times(reply->lease).overdue) passing_.pass_soon();
+               if (reply->passed_on) history().note_served_agent();
                return reply;
              });
+  api::serve(handlers, probe_host_rpc, [this](const api::RpcPeer&, HostQuestion question) {
+    return witness_.examine(std::move(question));
+  });
   api::serve(handlers, ask_history_rpc,
              [this](const api::RpcPeer&, api::NoRequest) { return history().evidence(); });
   api::serve(handlers, retire_history_rpc,

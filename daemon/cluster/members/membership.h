@@ -31,6 +31,8 @@
 #include "base/run/loop.h"
 #include "daemon/cluster/members/cluster_join.h"
 #include "daemon/cluster/members/foreign_servers.h"
+#include "daemon/cluster/members/hosts/monitor.h"
+#include "daemon/cluster/members/hosts/witness.h"
 #include "daemon/cluster/members/leader_duties.h"
 #include "daemon/cluster/members/lease_passing.h"
 #include "daemon/cluster/members/membership_parts.h"
@@ -82,6 +84,7 @@ class Membership final : public ClusterOperations {
   void note_caller(const std::string& peer, std::string_view details) {
     foreign_.note_caller(peer, details);
   }
+  void note_hang_up(const api::RpcPeer& peer) { witness_.note_hang_up(peer); }
 
   /// By which people know it; the id itself while it is not known.
   std::string name_of(const std::string& id) { return parts_.names.name_of(id); }
@@ -110,6 +113,8 @@ class Membership final : public ClusterOperations {
   ForeignServers foreign_;
   LeaderDuties duties_;
   LeasePassing passing_;
+  HostWitness witness_{parts_};
+  HostMonitor monitor_{parts_, duties_, witness_};
   std::string leader_told_;  ///< Id.
 };
 

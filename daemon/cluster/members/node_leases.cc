@@ -93,6 +93,11 @@ bool NodeLeases::is_timely(std::string_view id) const {
   return last != nullptr && !last->is_late;
 }
 
+Nanos NodeLeases::silence_of(std::string_view id, Nanos now) const {
+  const Renewal* last = find(id);
+  return now - (last != nullptr ? last->at : began_);
+}
+
 bool NodeLeases::is_late(std::string_view id, Nanos now) const {
   const Renewal* last = find(id);
   if (last == nullptr) return has_first_period_ended_ || now - began_ > in_force_ / late_part;

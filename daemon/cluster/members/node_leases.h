@@ -76,6 +76,8 @@ class NodeLeases {
   Lease lease_of(std::string_view id, Nanos now) const;
   /// Not heard for longer than an agent that lives is silent, whatever the guard holds.
   bool is_late(std::string_view id, Nanos now) const;
+  /// Time since the agent's last renewal; if none is known, since this server began to lead.
+  Nanos silence_of(std::string_view id, Nanos now) const;
   /// The agent has renewed in this term, and advance() has not found it late since.
   bool is_timely(std::string_view id) const;
   /// The agents for which is_timely() has changed since the last call.

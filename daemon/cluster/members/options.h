@@ -96,6 +96,8 @@ struct MembershipCallbacks {
   std::function<void(const std::string& sentence)> give_up;
   /// Opens an RPC connection, closes it again, and returns the answer to this server's hello.
   std::function<Task<Result<HelloAnswer>>(std::string address)> send_hello = nullptr;
+  /// probe_kernel() of base/net/connect.h. Without it, only leases find dead hosts.
+  std::function<Task<Result<bool>>(std::string address, Nanos time)> probe_host = nullptr;
   /// HistoryGuard needs the rest. All are set, or none.
   std::function<Task<std::vector<Sighting>>(std::vector<std::string> addresses)> look_at = nullptr;
   std::function<Task<std::vector<Sighting>>(HistoryNote note)> look_in_backups = nullptr;

@@ -50,7 +50,8 @@ void keep_alive(const MemberFacts& facts, std::vector<CommandBody>& commands) {
   if (facts.has_node && !facts.node_is_its_own) return take_name_back(facts, commands);
   const bool has_returned =
       static_cast<Status>(facts.member.status) != Status::alive || !is_older(facts, unsynced_max);
-  if (facts.has_unsynced_check && !has_returned) {
+  const bool awaits_agent = facts.was_silent ? facts.back_for < unsynced_max : has_returned;
+  if (facts.has_unsynced_check && !awaits_agent) {
     commands.emplace_back(
         Deregister{.node = facts.member.name, .check_id = std::string(api::unsynced_check_id)});
   }

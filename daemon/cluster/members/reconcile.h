@@ -42,6 +42,8 @@ struct MemberFacts {
   bool has_service = false;          ///< `consul`.
   bool has_stale_instances = false;  ///< See returning_node.h.
   bool has_unsynced_check = false;
+  bool was_silent = false;  ///< That check is silent_host_check().
+  Nanos back_for{};         ///< How long this leader has heard the node in spite of that check.
 };
 
 bool is_server(const api::Member& member);

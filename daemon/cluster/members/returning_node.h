@@ -1,7 +1,8 @@
 #pragma once
 
 /// Keeps the instances of a node that returns from a failure out of traffic until its agent has
-/// reported their checks again (api/model/agent_catalog.h).
+/// reported their checks again (api/model/agent_catalog.h). A host that has fallen silent gets the
+/// same check at once, with another text (hosts/monitor.h).
 
 #include <chrono>
 #include <cstdint>
@@ -9,6 +10,7 @@
 #include <string_view>
 
 #include "api/model/catalog.h"
+#include "api/model/member.h"
 #include "base/core/duration.h"
 #include "daemon/core/store/rows.h"
 
@@ -18,9 +20,15 @@ namespace conclave::daemon {
 inline constexpr Nanos unsynced_max = std::chrono::seconds(30);
 
 api::HealthCheck unsynced_check(const std::string& node);
+api::HealthCheck silent_host_check(const std::string& node);
+/// Whether silent_host_check() would take instances of this member out of traffic, and would end no
+/// session.
+bool may_take_out_of_traffic(const ReadRows& rows, const api::Member& member);
 /// Whether the node's serfHealth is critical, and it has a service besides `consul`.
 bool has_stale_instances(const ReadRows& rows, std::string_view node);
 /// The revision at which the node got the check; 0 if it has none.
 std::uint64_t unsynced_since(const ReadRows& rows, std::string_view node);
+/// The revision at which the node got silent_host_check(); 0 if it has none.
+std::uint64_t silent_since(const ReadRows& rows, std::string_view node);
 
 }  // namespace conclave::daemon

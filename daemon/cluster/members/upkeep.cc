@@ -216,11 +216,28 @@ std::vector<MemberFacts> LeaderDuties::read_facts(std::span<const std::string> n
     facts.has_stale_instances =
         facts.health == "critical" && has_stale_instances(snapshot.rows(), name);
     facts.has_unsynced_check = unsynced_since(snapshot.rows(), name) != 0;
+    const std::uint64_t marked_at =
+        facts.has_unsynced_check ? silent_since(snapshot.rows(), name) : 0;
+    facts.was_silent = marked_at != 0;
+    facts.back_for = time_since_return(facts, marked_at, now);
     facts.has_service =
         is_server(facts.member) && find_service(snapshot.rows(), name, "consul").has_value();
     all.push_back(std::move(facts));
   }
   return all;
+}
+
+Nanos LeaderDuties::time_since_return(const MemberFacts& facts, std::uint64_t marked_at,
+                                      Nanos now) {
+  const std::string& id = facts.member.id;
+  // A silent server fails long before unsynced_max, but the guard may keep a silent agent alive.
+  if (marked_at == 0 || (!is_server(facts.member) && !leases_.is_timely(id))) {
+    returns_.erase(id);
+    return {};
+  }
+  auto& [revision, since] = returns_[id];
+  if (std::exchange(revision, marked_at) != marked_at) since = now;
+  return now - since;
 }
 
 /// Servers, whoever has its name, and whoever has its id.

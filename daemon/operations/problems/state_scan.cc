@@ -6,6 +6,7 @@
 #include <set>
 #include <string_view>
 
+#include "api/model/agent_catalog.h"
 #include "api/model/health/maintenance.h"
 #include "api/model/once.h"
 #include "api/query/routing.h"
@@ -111,6 +112,8 @@ void scan_health(const ReadRows& rows, StateFacts& facts) {
     }
     // An operator has asked for maintenance, and node_down covers serfHealth.
     if (is_maintenance(check) || check.check_id == liveness_check) return true;
+    // This check lasts only if the node is down.
+    if (check.check_id == api::unsynced_check_id) return true;
     if (!check.service_id.empty()) {
       by_service.try_emplace(to_lower_ascii(check.service_name), failing_check(check));
     } else if (facts.node_checks.empty() || facts.node_checks.back().node != check.node) {

@@ -7,6 +7,7 @@
 #include "api/rpc/forwarded.h"
 #include "daemon/cluster/federation/links.h"
 #include "daemon/cluster/members/history/evidence.h"
+#include "daemon/cluster/members/hosts/witness.h"
 #include "daemon/cluster/members/records.h"
 #include "daemon/cluster/members/seal_exchange.h"
 #include "daemon/cluster/security/security_records.h"
@@ -37,6 +38,7 @@ struct Pin {
 std::optional<Pin> pin_of(api::RpcMethod method) {
   using api::RpcMethod;
   using enum api::RpcCaller;
+  if (method == probe_host_rpc.method) return Pin{probe_host_rpc, 39, server};
   switch (method) {
     case RpcMethod::propose:
       return Pin{propose_rpc, 1, server};

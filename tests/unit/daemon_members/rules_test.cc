@@ -71,6 +71,15 @@ TEST_F(Upkeep, the_instances_of_a_node_that_returns_wait_for_its_agent_but_not_f
   EXPECT_EQ(body_as<Deregister>(commands().at(0))->check_id, "_node_unsynced");
 }
 
+TEST_F(Upkeep, a_silent_host_stays_out_of_traffic_until_it_has_been_back_for_a_while) {
+  facts.has_unsynced_check = facts.was_silent = true;
+  facts.member.since_time_ms = facts.now_ms - 30'000;
+  facts.back_for = seconds(29);
+  EXPECT_TRUE(commands().empty());
+  facts.back_for = seconds(30);
+  EXPECT_EQ(body_as<Deregister>(commands().at(0))->check_id, "_node_unsynced");
+}
+
 TEST_F(Upkeep, a_new_leader_takes_nobody_for_alive_or_failed_before_it_knows) {
   facts.heard = Heard{.answered = false, .ago = seconds(3)};
   EXPECT_TRUE(commands().empty());
