@@ -25,7 +25,9 @@ daemon::NodeInfo card_of(std::size_t number) {
   daemon::NodeInfo card;
   card.node.id = random_uuid();
   card.node.node = fmt::format("agent-{:06}", number);
-  card.node.address = fmt::format("10.{}.{}.{}", number >> 16, number >> 8 & 0xff, number & 0xff);
+  // The leader probes this address, and the local kernel answers as a live host would.
+  card.node.address =
+      fmt::format("127.{}.{}.{}", 1 + (number >> 16), number >> 8 & 0xff, number & 0xff);
   card.node.datacenter = "dc1";
   card.server = false;
   card.build = std::string(compatible_version) + ":";

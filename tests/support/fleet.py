@@ -13,6 +13,7 @@ ANSWER_DEADLINE_S = 600
 AGENTS_PER_PROCESS = 5_000
 # The next change is made only when all effects of the previous one are over.
 BETWEEN_CHANGES_S = 1
+ALARM_LINES = ("member failed, marking health critical", "taking its instances out of traffic")
 
 # All agents of a fleet connect from one address.
 SERVER_CONFIG = {"limits": {"rpc_max_conns_per_client": 0, "http_max_conns_per_client": 1000}}
@@ -126,8 +127,8 @@ class Alarms:
         self.indexes = self.read_indexes()
 
     def count_said(self):
-        return sum(member.log().count("member failed, marking health critical")
-                   for member in self.cluster.members)
+        return sum(member.log().count(line)
+                   for member in self.cluster.members for line in ALARM_LINES)
 
     def read_indexes(self):
         query = '/v1/health/state/any?filter=CheckID+==+"serfHealth"'.replace('"', "%22")
@@ -135,7 +136,7 @@ class Alarms:
         return {check["Node"]: (check["ModifyIndex"], check["Status"]) for check in checks}
 
     def find(self):
-        """(members that were declared failed, nodes whose serfHealth changed)"""
+        """(members that were declared failed or silent, nodes whose serfHealth changed)"""
         now = self.read_indexes()
         changed = [node for node, before in self.indexes.items() if now.get(node) != before]
         return self.count_said() - self.said, sorted(changed)
