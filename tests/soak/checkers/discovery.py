@@ -19,6 +19,10 @@ from clients.instances import (
     ZonedInstance,
 )
 from clients.lookups import VIEWS, XdsLookup, look_up
+from testbed.host import Host
+
+SILENT_HOST_S = 4.25
+SPREAD_S = 1  # From the leader's decision to every node's lookups.
 
 
 class Discovery(Checker):
@@ -123,6 +127,22 @@ class Discovery(Checker):
             self.report(subject, f"{instance.name} is {'alive' if is_alive else 'dead'}, but after "
                                  f"{limit} s a {view} lookup at {host.node} still {answer}")
             confirmed.add((host, view))
+
+    def expect_gone(self, silent: Host) -> None:
+        """The host has fallen silent just now, in a healthy cluster."""
+        limit = SILENT_HOST_S + SPREAD_S * self.site.patience
+        time.sleep(limit)
+        name = f"steady-{silent.node}"
+        with contextlib.closing(XdsLookup()) as in_xds:
+            for view, host in itertools.product(VIEWS, filter(Host.is_healthy, self.hosts())):
+                def answer(view: str = view, host: Host = host) -> list[set[int]]:
+                    ports = look_up(view, host, name, "", in_xds)
+                    return [] if ports is None else [ports]
+
+                self.count()
+                if self.run.cluster.wait(answer, f"{view} gives no answer", self.guarantee)[0]:
+                    self.report("silent-host", f"{silent.node} has been silent for {limit} s, but "
+                                               f"a {view} lookup at {host.node} still gives {name}")
 
     def await_verdicts(self):
         """Waits until every host shows every instance correctly, or that is reported."""

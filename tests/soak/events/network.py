@@ -1,11 +1,27 @@
 """Partitions and packet loss, made with nftables. Clients can still reach every host."""
 
+from __future__ import annotations
+
 import contextlib
 import itertools
 import time
+from random import Random
+from typing import TYPE_CHECKING
 
-from events.event import BRIEF_S, event, follower, for_seconds, impaired, last, roles
+from events.event import (
+    BRIEF_S,
+    EVERYTHING,
+    event,
+    follower,
+    for_seconds,
+    impaired,
+    last,
+    roles,
+)
 from events.holding import hold
+
+if TYPE_CHECKING:
+    from run import Run
 
 partition = event("network", unless="single")
 
@@ -44,6 +60,15 @@ def block(run, victims, pairs, wait=briefly, condition=""):
 def nothing(run, rnd):
     """Only the clients run."""
     time.sleep(BRIEF_S)
+
+
+@event(EVERYTHING, unless="previous")
+def silent_host(run: Run, rnd: Random) -> None:
+    """An agent's host sends and receives nothing, until its instances must have left traffic."""
+    victim = run.cluster.agents[1]
+    time.sleep(BRIEF_S)  # After an earlier fault, the leader must first reach the host again.
+    with blocked([victim], around(run, victim)):
+        run.discovery.expect_gone(victim)
 
 
 @partition
