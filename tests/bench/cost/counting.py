@@ -138,7 +138,8 @@ def measure(binary, puppet):
 
 
 def add_options(group):
-    group.add_argument("--record", action="store_true", help="replace the recorded counts")
+    group.add_argument("--record", action="store_true",
+                       help="replace the recorded counts; in summary mode, the tables in the docs")
 
 
 def run(arguments):

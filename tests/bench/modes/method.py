@@ -69,6 +69,11 @@ def measure_rewrites(bench, ensemble, name, **state):
         result["device_bytes_per_write"] = (device_bytes() - before) / writes
 
 
+def add_result(bench, server, workload, figures):
+    bench.results.append({"server": server, **figures, "workload": workload, "to": "all",
+                          "connections": 0})
+
+
 def figures(bench):
     """(name of the measurement, server) -> figure -> median over the rounds."""
     return {(name, server): medians for (name, _, _), row in bench.medians().items()
@@ -88,10 +93,12 @@ def outcome(is_met):
     return "met" if is_met else "MISSED"
 
 
+def markdown(head: list[str], rows: list[list[str]]) -> str:
+    return "".join(f"| {' | '.join(cells)} |\n" for cells in [head, ["---"] * len(head), *rows])
+
+
 def print_markdown(head, rows):
-    for cells in [head, ["---"] * len(head), *rows]:
-        print(f"| {' | '.join(cells)} |")
-    print()
+    print(markdown(head, rows), flush=True)
 
 
 class Parts:

@@ -1,6 +1,7 @@
-"""The table with which docs/start/performance.md begins: Conclave beside one version of each peer.
+"""The tables of docs/start/performance.md: Conclave beside one version of each peer.
 
-A round measures each system in turn, on new servers: three, or one for lookups and DNS.
+main_job/table.py makes the first, and this file the second. A round of the second measures each
+system in turn, on new servers: three, or one for lookups and DNS.
 """
 
 import statistics
@@ -15,7 +16,9 @@ from bench_disk import allocated_bytes, restart_after_kill
 from bench_etcd import ConclaveAsEtcd
 from bench_measure import say
 from bench_servers import Conclave, Etcd
-from modes import etcd_tools, kubernetes, method
+from main_job import table as main_job
+from modes import etcd_tools, kubernetes, method, pages
+from modes.method import add_result
 
 SMALL, LARGE = 256, 4096
 SIZE_NAMES = {SMALL: "256 bytes", LARGE: "4 KiB"}
@@ -58,11 +61,6 @@ class IdleAgent(Conclave):
     def config(self, member):
         return super().config(member) | {"server": False, "bootstrap": False,
                                          "retry_join": [self.join]}
-
-
-def add_result(bench, server, workload, figures):
-    bench.results.append({"server": server, **figures, "workload": workload, "to": "all",
-                          "connections": 0})
 
 
 def measure_idle(bench, *ensembles):
@@ -202,9 +200,7 @@ def peer_versions():
             f"unbound {method.version_of(bench_dns.UNBOUND, '-V')}")
 
 
-def run(arguments):
-    bench, parts = method.new_bench(arguments, full_seconds=2), method.Parts()
-    rounds, bench.rounds = arguments.rounds or (1 if arguments.quick else ROUNDS), 1
+def compare_servers(bench, parts, arguments, rounds):
     megabytes = (kubernetes.QUICK_MEGABYTES if arguments.megabytes is None
                  else kubernetes.megabytes_of(arguments))
     etcd_commands = list(etcd_tools.COMMANDS) if etcd_tools.install() else []
@@ -224,6 +220,22 @@ def run(arguments):
                              after="Conclave v")
     print(f"Conclave {ours}, {peer_versions()}; "
           f"{rounds} x {bench.seconds:g} s; {arguments.keys:,} keys\n")
-    method.print_markdown(["measurement", "Conclave", "peer", "which", "ratio"],
-                          [cells_of(row, medians) for row in rows_of(megabytes, etcd_commands)])
+    head = [f"at the servers, median of {rounds}", "Conclave", "peer", "which", "ratio"]
+    cells = [cells_of(row, medians) for row in rows_of(megabytes, etcd_commands)]
+    method.print_markdown(head, cells)
+    if arguments.record and etcd_commands and not parts.failures:
+        pages.record(pages.PERFORMANCE, head, cells)
+    elif arguments.record:
+        say("The run is incomplete, so the table is not recorded.")
+
+
+TABLES = {"main-job": main_job.compare, "servers": compare_servers}
+
+
+def run(arguments):
+    bench, parts = method.new_bench(arguments, full_seconds=2), method.Parts()
+    rounds, bench.rounds = arguments.rounds or (1 if arguments.quick else ROUNDS), 1
+    for name in [arguments.table] if arguments.table else TABLES:
+        with parts.attempt(f"the table {name}"):
+            TABLES[name](bench, parts, arguments, rounds)
     parts.finish(bench, arguments.json)
