@@ -67,6 +67,11 @@ struct Memtable::Node {
     if (start.high != other.high) return start.high < other.high;
     return start.low != other.low ? start.low < other.low : key() < other_key;
   }
+  bool is_last_before(std::string_view other_key) {
+    const KeyStart other(other_key);
+    return is_before(other, other_key) &&
+           (next(0) == nullptr || !next(0)->is_before(other, other_key));
+  }
   /// Returns nullptr if the key was first written after that batch.
   const Version* version_at(std::uint32_t batch) const {
     const Version* version = latest.load(std::memory_order_acquire);
@@ -208,6 +213,7 @@ void Memtable::replace(Node& node, Row row) {
   }
   if (before.has_value() != row.has_value()) {
     stamp_path(node.key());
+    finger_.node = &node;
     for (std::size_t level = 0; level < node.height; ++level)
       node.links()[level].stamp.store(2 * batch_, std::memory_order_relaxed);
   }
@@ -218,7 +224,7 @@ void Memtable::replace(Node& node, Row row) {
 void Memtable::insert(Slot slot, std::string_view key, Row row) {
   has_table_[first_byte(key)].store(true, std::memory_order_relaxed);
   // The stamps come first: a scan that meets the node must not mark the links that it splits.
-  const Path path = stamp_path(key);
+  const Path& path = stamp_path(key);
   // Each level has a quarter of the nodes of the level below.
   const std::uint64_t scattered = ++keys_ * 0x9e3779b97f4a7c15;
   const int zeros = std::countl_zero((scattered ^ scattered >> 32) * 0xbf58476d1ce4e5b9);
@@ -229,6 +235,7 @@ void Memtable::insert(Slot slot, std::string_view key, Row row) {
       make_version(row, nullptr), bucket.load(std::memory_order_relaxed),
       static_cast<std::uint16_t>(key.size()), static_cast<std::uint8_t>(height), KeyStart(key)};
   key.copy(node->key_bytes(), key.size());
+  finger_.node = node;
   for (std::size_t level = 0; level < height; ++level)
     new (node->links() + level) Link{path[level]->next.load(std::memory_order_relaxed), 2 * batch_};
   for (std::size_t level = 0; level < height; ++level)
@@ -240,9 +247,13 @@ void Memtable::insert(Slot slot, std::string_view key, Row row) {
                std::memory_order_relaxed);
 }
 
-Memtable::Path Memtable::stamp_path(std::string_view key) {
-  Path path;
-  seek(key, path);
+const Memtable::Path& Memtable::stamp_path(std::string_view key) {
+  auto& [last, path] = finger_;
+  if (last != nullptr && last->is_last_before(key)) {
+    for (std::size_t level = 0; level < last->height; ++level) path[level] = last->links() + level;
+  } else {
+    seek(key, path);
+  }
   for (Link* const link : path) link->stamp.store(2 * batch_, std::memory_order_relaxed);
   return path;
 }

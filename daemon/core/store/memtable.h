@@ -87,7 +87,8 @@ class Memtable {
   Node* find_in(Slot slot, std::string_view key) const;
   /// Returns the first node from `key` on, or nullptr.
   Node* seek(std::string_view key, Path& path) const;
-  Path stamp_path(std::string_view key);
+  /// Moves `finger_` to the key, and stamps its path. The caller then sets its node.
+  const Path& stamp_path(std::string_view key);
   void insert(Slot slot, std::string_view key, Row row);
   void replace(Node& node, Row row);
   Version* make_version(Row row, const Version* earlier);
@@ -102,6 +103,12 @@ class Memtable {
   std::array<std::atomic<bool>, 256> has_table_{};
   std::atomic<const Mark*> newest_ = nullptr;
 
+  /// Where a row was last added or removed. Trimming erases runs of adjacent keys, and only the
+  /// first of them needs a search.
+  struct {
+    Node* node = nullptr;
+    Path path{};
+  } finger_;
   std::uint32_t batch_ = 0;
   std::size_t keys_ = 0;
   std::size_t memory_bytes_ = 0;
