@@ -53,6 +53,9 @@ class ProcessFamily {
   /// Takes an orphan and its descendants out of the family. The rest of its group is then tracked
   /// process by process.
   void exclude(pid_t daemon);
+  /// The process groups that have been found so far.
+  const std::set<pid_t>& groups() const { return groups_; }
+  void add_group(pid_t group) { groups_.insert(group); }
   /// Whether some members are in a group with other processes.
   bool shares_a_group() const { return parent_.shares_group || !daemon_groups_.empty(); }
   /// Also considers descendants that lost their parents before they were seen, and so are no

@@ -10,7 +10,6 @@
 #include <cerrno>
 #include <chrono>
 #include <csignal>
-#include <cstdint>
 #include <functional>
 #include <optional>
 #include <utility>
@@ -25,9 +24,11 @@ namespace {
 /// Poll interval; short because the timeout of poll() does not advance while the host is suspended.
 constexpr int watchdog_poll_ms = 50;
 
+/// A message sets one of its fields.
 struct WatchdogMessage {
   Nanos deadline{};
-  std::int64_t daemon = 0;  ///< A PID to exclude; 0 = the message is a new deadline.
+  pid_t daemon = 0;  ///< A process to exclude.
+  pid_t group = 0;   ///< A process group to add.
 };
 
 void tell_watchdog(const Descriptor& leash, WatchdogMessage message) {
@@ -45,10 +46,12 @@ std::optional<Nanos> await_parent_death(const Clock& clock, ProcessFamily& famil
       if (clock.boot_now() >= deadline) return std::nullopt;
     } else if (::read(STDIN_FILENO, &message, sizeof message) <= 0) {
       return deadline;
-    } else if (message.daemon == 0) {
-      deadline = message.deadline;
+    } else if (message.daemon != 0) {
+      family.exclude(message.daemon);
+    } else if (message.group != 0) {
+      family.add_group(message.group);
     } else {
-      family.exclude(static_cast<pid_t>(message.daemon));
+      deadline = message.deadline;
     }
   }
 }
@@ -119,6 +122,8 @@ void Watchdog::extend_deadline(Nanos deadline) const {
 }
 
 void Watchdog::exclude(pid_t daemon) const { tell_watchdog(leash_, {.daemon = daemon}); }
+
+void Watchdog::add_group(pid_t group) const { tell_watchdog(leash_, {.group = group}); }
 
 Watchdog::~Watchdog() {
   if (!leash_) return;

@@ -31,6 +31,8 @@ class Watchdog {
   void extend_deadline(Nanos deadline) const;
   /// Calls ProcessFamily::exclude() in the watchdog.
   void exclude(pid_t daemon) const;
+  /// Calls ProcessFamily::add_group() in the watchdog.
+  void add_group(pid_t group) const;
   /// Stops the watchdog without signalling the group.
   ~Watchdog();
   Watchdog(Watchdog&&) noexcept = default;

@@ -183,8 +183,12 @@ Task<bool> ChildCommand::end(Nanos grace, int first_signal) {
   // Those who lose their parent become our children. In a container nobody else may collect them.
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   shorten_grace(system_clock().boot_now() + grace);
+  // Once the signal has ended its parent, work in another session would look like a daemon.
+  family_->send_signal(0);
+  for (const pid_t group : family_->groups()) {
+    if (watchdog_) watchdog_->add_group(group);
+  }
   if (runs_ && supervision_.spares_descendants) {
-    family_->send_signal(0);
     ::kill(pid(), first_signal);
     while (runs_ && system_clock().boot_now() < kill_at_)
       co_await changed_.wait_for(family_poll_interval);

@@ -157,6 +157,14 @@ class Killed(unittest.TestCase):
                 job.kill(survivor.kills_group)
                 self.assert_held_until_the_work_ends(job)
 
+    def check_work_that_the_wrapper_was_stopping_keeps_the_lock(self) -> None:
+        job = Job(self.user, FAIR, "setsid sh work &")
+        job.pid("work")
+        os.kill(job.wrapper, signal.SIGTERM)
+        eventually(lambda: not is_running(job.pid("script")))
+        job.kill()
+        self.assert_held_until_the_work_ends(job)
+
     def check_work_that_cannot_be_killed_keeps_the_lock(self) -> None:
         setpriv = self.user.host.path("/usr/bin/as-root")
         shutil.copy("/usr/bin/setpriv", setpriv)
