@@ -120,6 +120,12 @@ Result<void> change_on_agent(const Invocation& call, const AgentClient& client) 
   const auto done = client.expect_ok("PUT", path, maintenance_query(call));
   if (!done) return std::unexpected(done.error());
   if (enable || call.terminal.is_consul) return {};
+  for (const auto& left :
+       read_maintenance(client, false).value_or(std::vector<api::HealthCheck>())) {
+    if (api::is_drain(left) || (!service.empty() && !left.service_id.empty())) continue;
+    call.err << "Warning: another maintenance remains. To end it: "
+             << printable(api::maintenance_command(false, left.node, left.service_id)) << "\n";
+  }
   const auto ready = client.expect_ok("GET", "/v1/agent/ready");
   if (!ready && !is_rejection(ready.error())) {
     call.err << "Warning: this node cannot reach the leader, so it may have missed a maintenance "

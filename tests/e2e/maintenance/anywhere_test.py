@@ -120,7 +120,8 @@ class Anywhere(unittest.TestCase):
 
         self.maint(self.of_agent, "-enable")
         self.settle()
-        self.agent.cli("maint", "-disable", "-service=of-agent")
+        self.assertIn(f"remains. To end it: conclave maint -disable -node={self.agent.host}\n",
+                      self.agent.cli("maint", "-disable", "-service=of-agent"))
         self.agent.cli("maint", "-disable", f"-node={self.agent.host}")
         self.assertEqual(self.listed(), {})
 
