@@ -69,7 +69,17 @@ bool is_gone_after_reaping(pid_t target) {
   return ::kill(target, 0) != 0 && errno == ESRCH;
 }
 
+bool environment_has(pid_t pid, const std::string& wanted) {
+  std::ifstream environment("/proc/" + std::to_string(pid) + "/environ");
+  for (std::string entry; std::getline(environment, entry, '\0');) {
+    if (entry == wanted) return true;
+  }
+  return false;
+}
+
 }  // namespace
+
+std::string family_marker(pid_t parent) { return "CONCLAVE_WRAPPER_PID=" + std::to_string(parent); }
 
 bool can_list_children() {
   std::error_code error;
@@ -104,14 +114,20 @@ ProcessFamily::ProcessFamily(pid_t command, FamilyParent parent)
 }
 
 std::set<pid_t> ProcessFamily::orphans() const {
-  if (parent_.pid != ::getpid() && parent_.pid != ::getppid()) return {};
-  std::set<pid_t> found = children_of(parent_.pid);
+  const bool has_parent = parent_.pid == ::getpid() || parent_.pid == ::getppid();
+  // The orphans of a daemon have the marker too.
+  if (!has_parent && (parent_.pid == 0 || !daemon_groups_.empty())) return {};
+  std::set<pid_t> found = children_of(has_parent ? parent_.pid : ::getppid());
   std::erase_if(found, [this](pid_t pid) {
     const pid_t group = ::getpgid(pid);
     return parent_.other_children.contains(pid) || daemons_.contains(pid) ||
            ::getsid(pid) != ::getsid(0) ||
            (group == parent_.group ? !parent_.shares_group
                                    : parent_.other_children.contains(group));
+  });
+  if (has_parent) return found;
+  std::erase_if(found, [this](pid_t pid) {
+    return !may_be_survivor(pid) || !environment_has(pid, family_marker(parent_.pid));
   });
   return found;
 }

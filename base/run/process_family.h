@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <set>
+#include <string>
 
 namespace conclave {
 
@@ -26,6 +27,9 @@ struct FamilyParent {
   /// Descendants that do not belong to the command, and their groups.
   std::set<pid_t> other_children;
 };
+
+/// The entry for a command's environment by which its orphans are recognised after `parent` dies.
+std::string family_marker(pid_t parent);
 
 /// What is known about a command's processes after the death of its parent.
 enum class Survivors : std::uint8_t {
@@ -59,8 +63,8 @@ class ProcessFamily {
   /// Whether some members are in a group with other processes.
   bool shares_a_group() const { return parent_.shares_group || !daemon_groups_.empty(); }
   /// Also considers descendants that lost their parents before they were seen, and so are no
-  /// members. Unrelated orphans may look the same, so none of them is signalled. Requires: the
-  /// parent forked this process before the command, and has died.
+  /// members. Unrelated orphans may look the same, so only those with the family_marker() become
+  /// members. Requires: the parent forked this process before the command, and has died.
   Survivors find_survivors();
 
  private:

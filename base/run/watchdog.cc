@@ -58,7 +58,11 @@ std::optional<Nanos> await_parent_death(const Clock& clock, ProcessFamily& famil
 
 void terminate_family(const Clock& clock, ProcessFamily& family, Nanos kill_at) {
   family.send_signal(SIGTERM);
-  while (family.is_any_left() && family.find_survivors() != Survivors::none) {
+  for (;;) {
+    const bool has_members = family.is_any_left();
+    const Survivors survivors = family.find_survivors();
+    if (survivors == Survivors::none || (survivors == Survivors::unknowable && !has_members))
+      return;
     // Once the parent is dead, an orphan in a shared group can no longer be recognised.
     if (family.shares_a_group()) family.send_signal(0);
     ::poll(nullptr, 0, watchdog_poll_ms);

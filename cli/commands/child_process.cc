@@ -72,6 +72,7 @@ Result<void> ChildCommand::start(ProcessOptions options, const Supervision& supe
                                       supervision.grace, parent, supervision.release));
   parent.other_children.insert(watchdog.pid());
   if (supervision.awaits_background) nohup_.prepare(options);
+  options.environment.push_back(family_marker(parent.pid));
   options.capture_output = false;
   options.own_group = !shares_group_;
   // A program that catches SIGTTOU, such as top, would fail with EINTR before it gets the terminal.

@@ -176,11 +176,18 @@ class Killed(unittest.TestCase):
         self.assert_held_until_the_work_ends(job)
 
     def check_stubborn_work_is_killed_before_the_release(self) -> None:
-        job = Job(self.user, Holder("lock -fair -grace=500ms -ttl=1h {}"), "sh work &")
-        work = job.pid("work")
-        job.kill()
-        eventually(lambda: not job.is_held())
-        self.assertFalse(is_running(work))
+        for name, survivor in SURVIVORS.items():
+            if survivor.kills_group:
+                continue  # That work cannot be told from a daemon, which must not be killed.
+            with self.subTest(name):
+                job = Job(self.user, Holder("lock -fair -grace=1s -ttl=1h {}"), survivor.script,
+                          survivor.on_terminal)
+                if "trap" not in survivor.script:
+                    job.pid("work")
+                job.kill(group=False)
+                eventually(lambda job=job: not job.is_held())
+                for file in job.folder.glob("work.pid"):
+                    self.assertFalse(is_running(int(file.read_text() or 0)))
 
     def check_a_daemon_keeps_no_lock(self) -> None:
         job = Job(self.user, FAIR, "setsid -f sh work")
