@@ -78,13 +78,6 @@ struct Memtable::Node {
     while (version != nullptr && version->batch > batch) version = version->earlier;
     return version;
   }
-  /// Neighbours by key lie far apart in memory, so the processor cannot foresee these reads.
-  void prefetch_successors() {
-    Node* const successor = next(0);
-    if (successor == nullptr) return;
-    __builtin_prefetch(successor->next(0));
-    __builtin_prefetch(successor->latest.load(std::memory_order_relaxed));
-  }
 
   std::atomic<Version*> latest;
   Node* next_in_bucket;
@@ -185,8 +178,7 @@ class Memtable::Merge {
 };
 
 Memtable::Memtable(AppliedPosition applied, std::size_t expected_bytes)
-    : buckets_(std::bit_ceil(std::max(expected_bytes / bytes_per_bucket, buckets_min))),
-      filters_(buckets_.size()) {
+    : buckets_(std::bit_ceil(std::max(expected_bytes / bytes_per_bucket, buckets_min))) {
   publish(applied);
 }
 
@@ -194,12 +186,11 @@ void Memtable::set(std::string_view key, Row row,
                    FunctionRef<std::optional<std::size_t>()> size_below) {
   CONCLAVE_ASSERT(!row || (!key.empty() && key.size() <= row_key_bytes_max));
   if (row) growth_bytes_ += stored_bytes(key, row->size());
-  const Slot slot = slot_of(key);
-  __builtin_prefetch(&buckets_[slot.bucket]);  // For insert().
-  if (Node* const node = find_in(slot, key)) return replace(*node, row);
+  std::atomic<Node*>& bucket = bucket_of(key);
+  if (Node* const node = find_in(bucket, key)) return replace(*node, row);
   const std::optional<std::size_t> before = size_below();
   if (before) growth_bytes_ -= stored_bytes(key, *before);
-  if (before || row) insert(slot, key, row);
+  if (before || row) insert(bucket, key, row);
 }
 
 void Memtable::replace(Node& node, Row row) {
@@ -221,7 +212,7 @@ void Memtable::replace(Node& node, Row row) {
   node.latest.store(make_version(row, earlier), std::memory_order_release);
 }
 
-void Memtable::insert(Slot slot, std::string_view key, Row row) {
+void Memtable::insert(std::atomic<Node*>& bucket, std::string_view key, Row row) {
   has_table_[first_byte(key)].store(true, std::memory_order_relaxed);
   // The stamps come first: a scan that meets the node must not mark the links that it splits.
   const Path& path = stamp_path(key);
@@ -229,9 +220,7 @@ void Memtable::insert(Slot slot, std::string_view key, Row row) {
   const std::uint64_t scattered = ++keys_ * 0x9e3779b97f4a7c15;
   const int zeros = std::countl_zero((scattered ^ scattered >> 32) * 0xbf58476d1ce4e5b9);
   const std::size_t height = std::min(static_cast<std::size_t>(zeros) / 2 + 1, height_max);
-  std::atomic<Node*>& bucket = buckets_[slot.bucket];
-  Arena& arena = height > 1 ? tall_nodes_ : short_nodes_;
-  Node* const node = new (allocate(arena, sizeof(Node) + height * sizeof(Link) + key.size())) Node{
+  Node* const node = new (allocate(sizeof(Node) + height * sizeof(Link) + key.size())) Node{
       make_version(row, nullptr), bucket.load(std::memory_order_relaxed),
       static_cast<std::uint16_t>(key.size()), static_cast<std::uint8_t>(height), KeyStart(key)};
   key.copy(node->key_bytes(), key.size());
@@ -241,10 +230,6 @@ void Memtable::insert(Slot slot, std::string_view key, Row row) {
   for (std::size_t level = 0; level < height; ++level)
     path[level]->next.store(node, std::memory_order_release);
   bucket.store(node, std::memory_order_release);
-  // Readers need the bits only after publish().
-  std::atomic<std::uint16_t>& filter = filters_[slot.bucket];
-  filter.store(filter.load(std::memory_order_relaxed) | slot.filter_bits,
-               std::memory_order_relaxed);
 }
 
 const Memtable::Path& Memtable::stamp_path(std::string_view key) {
@@ -259,12 +244,11 @@ const Memtable::Path& Memtable::stamp_path(std::string_view key) {
 }
 
 void Memtable::publish(AppliedPosition applied) {
-  newest_.store(new (allocate(rows_, sizeof(Mark))) Mark{batch_++, applied},
-                std::memory_order_release);
+  newest_.store(new (allocate(sizeof(Mark))) Mark{batch_++, applied}, std::memory_order_release);
 }
 
 std::optional<Memtable::Row> Memtable::find(std::uint32_t batch, std::string_view key) const {
-  const Node* const node = find_in(slot_of(key), key);
+  const Node* const node = find_in(bucket_of(key), key);
   const Version* const version = node != nullptr ? node->version_at(batch) : nullptr;
   if (version == nullptr) return std::nullopt;
   return version->row();
@@ -274,7 +258,6 @@ void Memtable::visit_writes(std::uint32_t batch, std::string_view from,
                             FunctionRef<bool(std::string_view, Row)> visit) const {
   Path path;
   for (Node* node = seek(from, path); node != nullptr; node = node->next(0)) {
-    node->prefetch_successors();
     const Version* const version = node->version_at(batch);
     if (version != nullptr && !visit(node->key(), version->row())) return;
   }
@@ -291,16 +274,12 @@ void Memtable::scan(std::uint32_t batch, const ReadRows& below, std::string_view
   Merge(first, batch, visit).run(below, prefix, from);
 }
 
-Memtable::Slot Memtable::slot_of(std::string_view key) const {
-  const std::uint64_t hash = std::hash<std::string_view>()(key);
-  return {.bucket = hash & (buckets_.size() - 1),
-          .filter_bits = static_cast<std::uint16_t>(1U << (hash >> 60) | 1U << (hash >> 56 & 15))};
+std::atomic<Memtable::Node*>& Memtable::bucket_of(std::string_view key) const {
+  return buckets_[std::hash<std::string_view>()(key) & (buckets_.size() - 1)];
 }
 
-Memtable::Node* Memtable::find_in(Slot slot, std::string_view key) const {
-  const std::uint16_t filter = filters_[slot.bucket].load(std::memory_order_relaxed);
-  if ((filter & slot.filter_bits) != slot.filter_bits) return nullptr;
-  Node* node = buckets_[slot.bucket].load(std::memory_order_acquire);
+Memtable::Node* Memtable::find_in(const std::atomic<Node*>& bucket, std::string_view key) {
+  Node* node = bucket.load(std::memory_order_acquire);
   while (node != nullptr && node->key() != key) node = node->next_in_bucket;
   return node;
 }
@@ -323,24 +302,25 @@ Memtable::Node* Memtable::seek(std::string_view key, Path& path) const {
 Memtable::Version* Memtable::make_version(Row row, const Version* earlier) {
   const std::string_view bytes = row.value_or("");
   CONCLAVE_ASSERT(bytes.size() < Version::erased);
-  auto* const version = new (allocate(rows_, sizeof(Version) + bytes.size()))
+  auto* const version = new (allocate(sizeof(Version) + bytes.size()))
       Version{earlier, batch_, row ? static_cast<std::uint32_t>(bytes.size()) : Version::erased};
   bytes.copy(reinterpret_cast<char*>(version + 1), bytes.size());
   return version;
 }
 
-void* Memtable::allocate(Arena& arena, std::size_t bytes) {
+void* Memtable::allocate(std::size_t bytes) {
   bytes = (bytes + alignof(Node) - 1) / alignof(Node) * alignof(Node);
   memory_bytes_ += bytes;
-  if (bytes > arena.size()) {
+  if (bytes > free_bytes_) {
     const auto add_block = [this](std::size_t size) {
       return blocks_.emplace_back(std::make_unique_for_overwrite<char[]>(size)).get();
     };
     if (bytes > arena_block_bytes / 4) return add_block(bytes);
-    memory_bytes_ += arena.size();
-    arena = {add_block(arena_block_bytes), arena_block_bytes};
+    memory_bytes_ += std::exchange(free_bytes_, arena_block_bytes);
+    free_ = add_block(arena_block_bytes);
   }
-  return std::exchange(arena, arena.subspan(bytes)).data();
+  free_bytes_ -= bytes;
+  return std::exchange(free_, free_ + bytes);
 }
 
 }  // namespace conclave::daemon

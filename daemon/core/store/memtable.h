@@ -14,7 +14,6 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string_view>
 #include <vector>
 
@@ -75,30 +74,20 @@ class Memtable {
   };
   /// For each level, the last link before a key.
   using Path = std::array<Link*, height_max>;
-  /// A key's place in the hash index.
-  struct Slot {
-    std::size_t bucket;
-    std::uint16_t filter_bits;
-  };
-  /// The unused end of a block.
-  using Arena = std::span<char>;
 
-  Slot slot_of(std::string_view key) const;
-  Node* find_in(Slot slot, std::string_view key) const;
+  std::atomic<Node*>& bucket_of(std::string_view key) const;
+  static Node* find_in(const std::atomic<Node*>& bucket, std::string_view key);
   /// Returns the first node from `key` on, or nullptr.
   Node* seek(std::string_view key, Path& path) const;
   /// Moves `finger_` to the key, and stamps its path. The caller then sets its node.
   const Path& stamp_path(std::string_view key);
-  void insert(Slot slot, std::string_view key, Row row);
+  void insert(std::atomic<Node*>& bucket, std::string_view key, Row row);
   void replace(Node& node, Row row);
   Version* make_version(Row row, const Version* earlier);
-  void* allocate(Arena& arena, std::size_t bytes);
+  void* allocate(std::size_t bytes);
 
   mutable std::array<Link, height_max> head_{};
-  std::vector<std::atomic<Node*>> buckets_;
-  /// A Bloom filter for each bucket. Most lookups find nothing, and each node that they would pass
-  /// is a cache miss.
-  std::vector<std::atomic<std::uint16_t>> filters_;
+  mutable std::vector<std::atomic<Node*>> buckets_;
   /// By first byte: whether such a key was written. Most requests scan a table that is empty.
   std::array<std::atomic<bool>, 256> has_table_{};
   std::atomic<const Mark*> newest_ = nullptr;
@@ -114,10 +103,8 @@ class Memtable {
   std::size_t memory_bytes_ = 0;
   std::int64_t growth_bytes_ = 0;
   std::vector<std::unique_ptr<char[]>> blocks_;
-  // A search reads no rows, and mostly nodes with several links. Apart, these fill few pages.
-  Arena tall_nodes_;
-  Arena short_nodes_;
-  Arena rows_;
+  char* free_ = nullptr;
+  std::size_t free_bytes_ = 0;
 };
 
 }  // namespace conclave::daemon
