@@ -15,7 +15,8 @@ struct AutopilotConfig {
   bool cleanup_dead_servers = true;
   Nanos last_contact_threshold{std::chrono::milliseconds(200)};
   std::uint64_t max_trailing_logs = 250;
-  std::uint64_t min_quorum = 0;  ///< Autopilot keeps at least this many voters; 0 = no limit.
+  /// Autopilot keeps at least this many voters; 0 = the cluster keeps its size.
+  std::uint64_t min_quorum = 0;
   Nanos server_stabilization_time{std::chrono::seconds(10)};
   std::string redundancy_zone_tag;  ///< The node_meta key with a server's zone; "" = no zones.
   // Stored and shown without effect: they belong to features that Conclave does not have.

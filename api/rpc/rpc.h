@@ -55,6 +55,7 @@ enum class RpcMethod : std::uint8_t {
   repeat_probe = 36,
   ask_history = 37,
   retire_history = 38,
+  probe_host = 39,
 };
 
 /// The nodes that may make a call.

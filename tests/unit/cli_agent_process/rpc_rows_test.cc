@@ -38,7 +38,6 @@ struct Pin {
 std::optional<Pin> pin_of(api::RpcMethod method) {
   using api::RpcMethod;
   using enum api::RpcCaller;
-  if (method == probe_host_rpc.method) return Pin{probe_host_rpc, 39, server};
   switch (method) {
     case RpcMethod::propose:
       return Pin{propose_rpc, 1, server};
@@ -116,6 +115,8 @@ std::optional<Pin> pin_of(api::RpcMethod method) {
       return Pin{ask_history_rpc, 37, any_node};
     case RpcMethod::retire_history:
       return Pin{retire_history_rpc, 38, server};
+    case RpcMethod::probe_host:
+      return Pin{probe_host_rpc, 39, server};
   }
   return std::nullopt;
 }

@@ -41,7 +41,7 @@ struct HostAnswer {
 
 /// The leader asks another server about a host that has missed a probe.
 inline constexpr api::RpcCall<HostQuestion, HostAnswer> probe_host_rpc{
-    api::RpcMethod{39}, api::RpcCaller::server, api::computed_timeout};
+    api::RpcMethod::probe_host, api::RpcCaller::server, api::computed_timeout};
 
 class HostWitness {
  public:
