@@ -38,6 +38,12 @@ def await_listing(host: GuideHost, name: str = "") -> None:
     eventually_equal(read, host.ip, host)
 
 
+def await_raft_address(host: GuideHost) -> None:
+    """Until Raft has a server's new address, a process at the old one takes its place back."""
+    eventually(lambda: f"{host.ip}:8300" in host.run("operator", "raft", "list-peers")[1],
+               "the configuration lacks the new address", host)
+
+
 def await_doctor(host: GuideHost, words: str, is_said: bool = True) -> None:
     eventually(lambda: (words in " ".join(host.run("doctor")[1].split())) == is_said,
                lambda: host.run("doctor")[1], host, pause_s=2)
@@ -141,6 +147,7 @@ class Hosts(unittest.TestCase):
                 early = original.clone()
                 early.start()
                 await_listing(early, original.host)
+                await_raft_address(early)
                 early.cli("kv", "put", "written", "at the clone")
                 original.launch()
                 await_doctor(early, f"On {original.ip}, empty")
