@@ -69,8 +69,11 @@ Result<void> LocalState::register_service(api::ServiceDefinition service, Origin
     CONCLAVE_TRY(scripts_allowed(check, options_.scripts, origin));
   }
   const Source source = origin == Origin::api ? Source::api : Source::file;
+  // The checks are stored first. A crash or a full disk must not leave a service without them,
+  // because it would count as healthy.
+  for (const api::CheckDefinition& check : service.checks) CONCLAVE_TRY(store_check(check, source));
   CONCLAVE_TRY(put_service(service, source));
-  for (const api::CheckDefinition& check : service.checks) CONCLAVE_TRY(put_check(check, source));
+  for (const api::CheckDefinition& check : service.checks) activate_check(check, source);
   if (origin == Origin::file || !file_services_.contains(service.id))
     CONCLAVE_TRY(attach_file_checks(service.id));
   if (replace_checks) remove_unnamed_checks(service);
@@ -150,8 +153,18 @@ Result<void> LocalState::register_check(api::CheckDefinition check, Origin origi
 }
 
 Result<void> LocalState::put_check(api::CheckDefinition check, Source source) {
-  if (source == Source::api) CONCLAVE_TRY(files_.save(check));
-  if (source == Source::file) CONCLAVE_TRY(files_.remove_check(check.id));
+  CONCLAVE_TRY(store_check(check, source));
+  activate_check(std::move(check), source);
+  return {};
+}
+
+Result<void> LocalState::store_check(const api::CheckDefinition& check, Source source) {
+  if (source == Source::api) return files_.save(check);
+  if (source == Source::file) return files_.remove_check(check.id);
+  return {};
+}
+
+void LocalState::activate_check(api::CheckDefinition check, Source source) {
   const std::string id = check.id;
   CheckRecord& record = checks_[id];
   if (record.definition.service_id != check.service_id) disown(record.definition);
@@ -165,7 +178,6 @@ Result<void> LocalState::put_check(api::CheckDefinition check, Source source) {
   image_.removed_checks.erase(id);
   if (source != Source::data_dir && !record.expires_at) keep_state(id);
   if (observer_ != nullptr) observer_->check_registered(record.definition);
-  return {};
 }
 
 void LocalState::set_row(const api::CheckDefinition& check) {

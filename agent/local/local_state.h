@@ -158,6 +158,8 @@ class LocalState {
   void keep_registered(const std::string& service_id);
   void set_service_row(const api::ServiceDefinition& service);
   Result<void> put_check(api::CheckDefinition check, Source source);
+  Result<void> store_check(const api::CheckDefinition& check, Source source);
+  void activate_check(api::CheckDefinition check, Source source);
   Result<void> pass_token_to_maintenance(const api::ServiceDefinition& service);
   void set_row(const api::CheckDefinition& check);
   bool was_alive_lately() const;

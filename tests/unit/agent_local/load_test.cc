@@ -86,6 +86,18 @@ TEST_F(LocalFiles, registrations_survive_a_restart) {
   EXPECT_TRUE(state->image().unsynced_services.contains("web"));
 }
 
+TEST_F(LocalFiles, a_registration_that_is_stored_in_part_leaves_no_service) {
+  for (const std::string folder : {"checks", "services"}) {
+    std::filesystem::remove(directory.path() + "/agent/" + folder);
+    const auto web = service_definition("web", {ttl_definition()});
+    EXPECT_FALSE(state->register_service(web, Origin::api).has_value()) << folder;
+    EXPECT_TRUE(state->services().empty()) << folder;
+    start();
+    EXPECT_TRUE(state->services().empty()) << folder;
+    EXPECT_TRUE(state->checks().empty()) << folder;
+  }
+}
+
 TEST_F(LocalFiles, deregistrations_survive_a_restart) {
   register_web({ttl_definition()});
   ASSERT_TRUE(state->remove_service("web").has_value());
