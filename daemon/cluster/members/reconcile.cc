@@ -113,8 +113,9 @@ std::vector<CommandBody> upkeep_of(const MemberFacts& facts, const UpkeepOptions
   const Status status = status_of(facts);
   const bool is_gone = status == Status::left || status == Status::failed;
   const bool owns_node = facts.has_node && facts.node_is_its_own;
-  if (before == status && is_gone && !facts.in_configuration && !facts.is_awaited &&
-      is_older(facts, options.reap_after)) {
+  const bool is_kept =
+      facts.in_configuration || facts.is_awaited || (owns_node && facts.has_maintenance_request);
+  if (before == status && is_gone && !is_kept && is_older(facts, options.reap_after)) {
     if (owns_node) commands.emplace_back(Deregister{.node = facts.member.name});
     commands.emplace_back(MemberUpdate{.member = facts.member, .remove = true});
     return commands;

@@ -41,6 +41,9 @@ struct MemberFacts {
   std::string health;                ///< Status of serfHealth, "" = not there.
   bool has_service = false;          ///< `consul`.
   bool has_stale_instances = false;  ///< See returning_node.h.
+  /// The node has failed before its agent stored a change of maintenance. Only the catalog knows
+  /// that change, so the node is not reaped.
+  bool has_maintenance_request = false;
   bool has_unsynced_check = false;
   bool was_silent = false;  ///< That check is silent_host_check().
   Nanos back_for{};         ///< How long this leader has heard the node in spite of that check.

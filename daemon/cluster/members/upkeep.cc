@@ -10,6 +10,7 @@
 #include "daemon/cluster/members/leader_duties.h"
 #include "daemon/cluster/members/returning_node.h"
 #include "daemon/core/tables/checks.h"
+#include "daemon/core/tables/maintenance.h"
 #include "daemon/core/tables/members.h"
 #include "daemon/core/tables/meta.h"
 #include "daemon/core/tables/nodes.h"
@@ -215,6 +216,8 @@ std::vector<MemberFacts> LeaderDuties::read_facts(std::span<const std::string> n
     }
     facts.has_stale_instances =
         facts.health == "critical" && has_stale_instances(snapshot.rows(), name);
+    facts.has_maintenance_request =
+        facts.health == "critical" && maintenance_requested_at(snapshot.rows(), name) != 0;
     facts.has_unsynced_check = unsynced_since(snapshot.rows(), name) != 0;
     const std::uint64_t marked_at =
         facts.has_unsynced_check ? silent_since(snapshot.rows(), name) : 0;

@@ -105,6 +105,11 @@ Task<Result<std::string>> confirm_change(Access access, MaintenanceChange change
   const bool has_followed = co_await await_agent(access, change.node, std::move(request_id));
   const auto found = current_maintenance(access, change);
   const std::string node = printable(change.node);
+  if (!check_on(access, change.node, agent::serf_health_id)) {
+    co_return fail(
+        ErrorCode::conflict,
+        fmt::format("Node {} left the catalog meanwhile: try again when it is back", node));
+  }
   if (change.enable && (!found || api::gives_way(*found, change.reason)))
     co_return fail(ErrorCode::conflict, "The maintenance was removed meanwhile: try again");
   if (!change.enable && found && !api::is_drain(*found)) {

@@ -1,10 +1,12 @@
 """Maintenance starts and ends from any host, for each kind of target, and outlasts each event."""
 
 import json
+import os
 import unittest
 from collections.abc import Iterable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
+from unittest import mock
 
 import guide_cluster
 from guide_cluster import LONG_ELECTIONS, GuideCluster, User
@@ -153,6 +155,23 @@ class Anywhere(unittest.TestCase):
         self.assertEqual(self.listed(), expected)
         self.assertEqual(self.agent.cli("maint"),
                          "Service:\n  ID:     of-agent\n  Reason: dead\n\n")
+
+    def test_a_change_outlasts_the_retention_of_failed_members(self) -> None:
+        instance, node = self.of_agent
+        unchanged = self.cluster.add_agent()
+        with mock.patch.dict(os.environ, CONCLAVE_TEST_THRESHOLDS="member_retention=2s"):
+            self.server.restart()
+        self.settle()
+        self.maint([node], "-enable")
+        self.agent.node.kill()
+        self.agent.node.wait()
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(self.maint, ([instance], [node]), ("-enable", "-disable")))
+        unchanged.node.kill()
+        eventually_equal(lambda: self.ask("GET", f"health/node/{unchanged.host}"), [], self.cluster)
+        self.agent.start()
+        self.settle()
+        self.assertCountEqual(self.listed(), [instance])
 
     def test_an_operator_outranks_a_drain(self) -> None:
         target = (self.agent.host, "wrapped")

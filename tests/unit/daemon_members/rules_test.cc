@@ -125,6 +125,16 @@ TEST_F(Upkeep, a_server_that_was_removed_while_it_ran_fails) {
   EXPECT_EQ(status_of(facts), Status::alive);
 }
 
+TEST_F(Upkeep, a_failed_node_is_not_reaped_with_a_maintenance_request) {
+  set(Status::failed);
+  facts.health = "critical";
+  facts.in_configuration = false;
+  facts.now_ms = 72ull * 3600 * 1000;
+  EXPECT_EQ(commands().size(), 2u);
+  facts.has_maintenance_request = true;
+  EXPECT_TRUE(commands().empty());
+}
+
 TEST_F(Upkeep, the_dead_are_reaped_after_72_hours) {
   set(Status::left);
   facts.in_configuration = facts.has_node = false;
