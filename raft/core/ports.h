@@ -38,9 +38,9 @@ class LogPort {
     CONCLAVE_ASSERT_WHY(false, "this log cannot be replaced by a snapshot");
   }
   /// Stores Node::doubts_log() for the next start. It is durable before any later write is.
-  virtual void set_doubt(bool is_in_doubt) { static_cast<void>(is_in_doubt); }
+  virtual void set_doubt(bool is_in_doubt) = 0;
   /// Stores Node::split_index() for the next start.
-  virtual void set_split(Index index) { static_cast<void>(index); }
+  virtual void set_split(Index index) = 0;
   /// Entries up to and including `through` are no longer needed: a checkpoint contains their
   /// effects.
   virtual void release(Index through) = 0;
@@ -74,7 +74,7 @@ class StateMachinePort {
   }
   /// This leader has given up its lease: from now on it must not answer reads alone. Called before
   /// the message is sent that lets another server be elected.
-  virtual void lease_dropped() {}
+  virtual void lease_dropped() = 0;
   /// Host::accepts_proposal() became true: this server has become a leader and applied its no-op,
   /// or the pending write has completed and its entries are applied. Everything queued in the
   /// meantime becomes one entry (group commit).

@@ -1,1 +1,1 @@
-conclave_library(HOT DEPS base_core base_run raft_core)
+conclave_library(HOT DEPS base_core raft_core)

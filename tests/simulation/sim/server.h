@@ -142,6 +142,7 @@ class SimServer final : public raft::LogPort,
              std::span<const raft::Entry> entries, raft::Index commit,
              std::function<void()> durable) override;
   void set_doubt(bool is_in_doubt) override { disk_.is_in_doubt = is_in_doubt; }
+  void set_split(raft::Index) override {}  // The observer fails the run at a split.
   void release(raft::Index through) override;
   void read(const raft::EntryRange& range, std::uint64_t bytes_max,
             std::function<void(Result<std::vector<raft::Entry>>)> done) override;
@@ -149,6 +150,7 @@ class SimServer final : public raft::LogPort,
   std::size_t apply(std::span<const raft::Entry> entries) override;
   void leadership_changed(raft::Role role, raft::Term term, const raft::NodeId& leader) override;
   void configuration_changed(const raft::Configuration& configuration) override;
+  void lease_dropped() override {}  // Each read asks the node for its lease.
   void ready_for_proposal() override;
   void commit_unshared() override;
   // PeersPort

@@ -100,6 +100,8 @@ class FakeLog : public raft::LogPort {
     if (complete_on != nullptr) return complete_on->post(std::move(durable));
     writing = std::move(durable);
   }
+  void set_doubt(bool) override {}
+  void set_split(raft::Index) override {}
   void release(raft::Index through) override { released = through; }
 
   /// Set: writes complete by themselves, on this loop.

@@ -21,6 +21,9 @@ class Ports : public LogPort, public StateMachinePort, public PeersPort {
     if (synchronous) return durable();
     writing = std::move(durable);
   }
+  void set_doubt(bool) override {}
+  void set_split(Index) override {}
+  void lease_dropped() override {}
   void release(Index through) override { story.push_back("release " + text(through)); }
   std::size_t may_apply(std::span<const Entry> entries) override {
     for (std::size_t i = 0; i < entries.size(); ++i) {
