@@ -1,3 +1,14 @@
+// A server that may have forgotten entries, a term or a vote is "in doubt". This file changes
+// Raft's quorum rule for such servers.
+//
+// Raft is safe because any two majorities share a server, and that server remembers what it told
+// the first one. A server in doubt may not remember, so it counts toward no majority. If all voters
+// agree, they decide in spite of their doubts, because no other copy is left to wait for.
+//
+// A doubt ends when the server is elected, or has all that the leader had when it learned of the
+// doubt. The leader first confirms that it still leads, because the server may have forgotten a
+// successor. tests/simulation/spin/raft.pml checks these rules.
+
 #include <algorithm>
 
 #include "raft/core/mutation.h"
@@ -31,9 +42,8 @@ bool Node::State::is_in_doubt(const NodeId& id) const {
   return peer == peers.end() ? doubting_voters.contains(id) : peer->second.doubt != 0;
 }
 
-/// quorum_value() for votes, commits and rounds. Two majorities are safe because they share a
-/// server that remembers, so a server in doubt is part of none. If all voters agree, no server is
-/// left that could know better. So a complete cluster starts after any power cut.
+/// quorum_value() for votes, commits and rounds. A power cut can leave every server in doubt, and
+/// the complete cluster must start all the same.
 std::uint64_t Node::State::agreed_value(
     const std::function<std::uint64_t(const NodeId&)>& value_of) const {
   const std::uint64_t by_majority = quorum_value(
