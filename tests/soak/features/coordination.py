@@ -6,6 +6,7 @@ or the majority. Even then it is notified before another client takes over.
 
 import os
 import re
+import signal
 import subprocess
 import time
 import uuid
@@ -83,7 +84,8 @@ class Locks(Workload):
         for code, text, entrance in zip(codes, said, entrances.values()):
             if code not in self.usual_codes and not is_refused_for_a_wrong_clock(text):
                 self.excuse(began, [entrance], f"the commands ended with {codes}: {said}")
-        if set(codes) <= self.usual_codes and codes.count(0) != len(begins):
+        runs = codes.count(0) + codes.count(-signal.SIGKILL)
+        if set(codes) <= self.usual_codes and runs != len(begins):
             self.excuse(began, list(entrances.values()), f"{lines} ended with {codes}: {said}")
 
     def note(self):
@@ -92,6 +94,14 @@ class Locks(Workload):
     def probe(self, token):
         return self.client.call("PUT", f"/v1/lock/{self.name}-probe?ttl=1s&shared", b"",
                                 token=token).status
+
+
+class KilledWrappers(Locks):
+    """Like Locks, but one command kills its wrapper, and then works on for a moment."""
+
+    name = "commands/killed"
+    check = """[ "$1" = web-2 ] || { trap '' TERM; kill -9 "$CONCLAVE_WRAPPER_PID"; sleep 0.3; }"""
+    usual_codes = frozenset({0, -signal.SIGKILL})
 
 
 class Elections(Locks):

@@ -8,7 +8,8 @@ import traceback
 from checkers.checker import RECOVERY_S
 from checkers.excuses import harmed, lost_majority
 from features.consul import History, Keys, Maintenance, Probes, Services, Sessions, Tokens
-from features.coordination import Connections, Elections, Locks, Once, Queues, Streams
+from features.coordination import (Connections, Elections, KilledWrappers, Locks, Once, Queues,
+                                   Streams)
 from features.etcd import EtcdKeyspace
 from features.operations import Mirrors, OperatorReports
 from features.workload import DEADLINE_S, Client
@@ -22,6 +23,7 @@ WORKLOADS = {
     "connection-locks": Connections, "queues": Queues, "streams": Streams,
     "etcd-client": EtcdKeyspace, "zookeeper-client": ZooKeeperTree, "probes": Probes,
     "mirrors": Mirrors, "reports": OperatorReports, "maintenance": Maintenance,
+    "killed-wrapper": KilledWrappers,
 }
 CLIENT_RULES = "\n".join(kind.rules for kind in WORKLOADS.values())
 PAUSE_S = 0.3
