@@ -43,5 +43,6 @@ endforeach()
 
 if(BUILD_TESTING)
   enable_testing()
+  add_subdirectory(raft/example)
   add_subdirectory(tests)
 endif()
