@@ -65,6 +65,23 @@ Result<void> apply_entry(const raft::Entry& entry, daemon::Rows& rows) {
   return {};
 }
 
+/// The checkpoint lacks the latest entries. They may have moved the backups, or, in a young
+/// cluster, named its first member.
+void update_findings(std::span<const raft::Entry> entries, Survivor::Findings& findings) {
+  for (const raft::Entry& entry : entries) {
+    if (entry.kind != raft::EntryKind::command) continue;
+    const auto payload = api::decode_record<daemon::EntryPayload>(entry.payload);
+    if (!payload) return;  // apply_entry() reports it.
+    for (const daemon::Command& command : payload->commands) {
+      const auto* change = daemon::body_as<daemon::ChangeBackups>(command.body);
+      if (change != nullptr && change->schedule) findings.backups = *change->schedule;
+      const auto* update = daemon::body_as<daemon::MemberUpdate>(command.body);
+      if (update != nullptr && update->member.tags.contains("dc"))
+        findings.datacenter = update->member.tags.at("dc");
+    }
+  }
+}
+
 std::uint64_t payload_bytes(std::span<const raft::Entry> entries) {
   std::uint64_t bytes = 0;
   for (const raft::Entry& entry : entries) bytes += entry.payload.size();
@@ -131,6 +148,7 @@ Result<void> Survivor::look() {
     findings_.linked_tokens = linked_tokens_warning(store_->freeze().snapshot.rows());
   if (std::ranges::none_of(findings_.damaged_rows, is_member_key))
     findings_.datacenter = datacenter_in(store_->freeze().snapshot.rows());
+  if (!findings_.left_out) update_findings(log_.contents.entries, findings_);
   findings_.commit_index = summary.commit_index();
   if (log_.damage) findings_.damage = log_.damage->message;
   std::string bytes = summary.configuration_at(summary.last_index()).bytes;

@@ -159,6 +159,18 @@ class Rebuild(unittest.TestCase):
         fresh.start(fresh.set_up("join", "-server", token=token))
         self.assertEqual(fresh.cli("kv", "get", "a"), "saved\n")
 
+    def test_a_survivor_finds_backups_that_moved_after_its_last_checkpoint(self) -> None:
+        host = self.first
+        host.stop()
+        start(host)
+        host.cli("backup", "schedule", f"-to={host.dir}/moved")
+        host.cli("backup", "now")
+        host.node.kill()
+        host.node.wait()
+        rebuild(host, "-yes")
+        start(host)
+        self.assertEqual(host.cli("kv", "get", "a"), "saved\n")
+
     def test_a_survivor_that_missed_a_revocation_takes_it_from_the_backups(self) -> None:
         host = self.first
         self.assertIn("stop the server first", rebuild(host, "-yes", code=1))
