@@ -57,11 +57,13 @@ class Locks(Workload):
         began, journal = time.monotonic(), self.site.scratch / f"journal-{uuid.uuid4()}"
         journal.write_text("")
         entrances = {host: self.site.entrance() for host in ("web-1", "web-2")}
+        addresses = {entrance.address for entrance in entrances.values()}
         commands = [self.start(host, entrance, journal) for host, entrance in entrances.items()]
 
         def is_orphaned():
-            """A command keeps trying its server, even if that has been removed for good."""
-            return not set(entrances.values()) <= set(self.site.entrances)
+            """A command keeps trying its address, even if that server has moved or is gone."""
+            return not (set(entrances.values()) <= set(self.site.entrances)
+                        and addresses <= {entrance.address for entrance in self.site.entrances})
         try:
             self.site.cluster.wait(
                 lambda: is_orphaned() or all(one.poll() is not None for one in commands),
