@@ -18,6 +18,8 @@ from waiting import eventually
 
 MARK = "_node_unsynced"
 DETECTION_S = 5  # A dead host would have left traffic by then.
+# A server on which an agent has hung up suspects a restart, until a renewal that is 5 s later.
+MOVE_S = 10
 PROBE = "tcp dport { 8300, 8301 } tcp flags == syn"
 
 
@@ -201,10 +203,11 @@ class ThreeServers(TrafficCase):
                 self.await_voters()
 
     def test_dead_hosts_leave_and_return(self) -> None:
+        time.sleep(MOVE_S)  # `cluster join` may have used another server than the agent does.
         with self.dead(self.host):
             time.sleep(2)
 
-        time.sleep(DETECTION_S)  # The agent may have hung up on its previous server.
+        time.sleep(MOVE_S)
         with self.dead(self.host):
             mark = self.checks(self.host)[MARK]
             self.leader().cli("operator", "raft", "transfer-leader")
