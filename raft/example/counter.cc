@@ -163,7 +163,7 @@ Result<void> run_example() {
 }  // namespace
 }  // namespace conclave::raft
 
-int main() {
+int main() {  // NOLINT(bugprone-exception-escape): an exception may end this example.
   const auto done = conclave::raft::run_example();
   if (!done) std::cerr << done.error().message << "\n";
   return done ? 0 : 1;
