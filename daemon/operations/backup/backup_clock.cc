@@ -47,6 +47,9 @@ void BackupClock::follow_leader(Nanos leader_now) {
 }
 
 Nanos BackupClock::time_of_entry(Nanos written, std::uint64_t cluster_time_ms) {
+  // The present is only an upper bound for this entry, which may be an old one that is replayed. So
+  // it says nothing about later entries.
+  if (written > wall_now() + clock_tolerance) return wall_now();
   const Nanos cluster_time = std::chrono::milliseconds(cluster_time_ms);
   // Cluster time never runs faster than a wall clock, so an entry is at least that much later.
   const Nanos earliest = entry_offset_ ? cluster_time + *entry_offset_ : written;

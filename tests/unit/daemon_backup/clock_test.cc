@@ -65,6 +65,18 @@ TEST(BackupClock, a_restart_does_not_make_a_brief_step_count) {
   }
 }
 
+TEST(BackupClock, a_replayed_entry_with_a_wrong_time_does_not_redate_later_ones) {
+  for (const Nanos step : {Nanos(1h), Nanos(-1h)}) {
+    SteppingClock host;
+    const Nanos began = host.right();
+    host.elapsed += 30s;
+    BackupClock clock(host);
+    EXPECT_EQ(clock.time_of_entry(began, 0), began);
+    EXPECT_LE(clock.time_of_entry(began + 1s + step, 1000), host.right());
+    EXPECT_EQ(clock.time_of_entry(began + 2s, 2000), began + 2s);
+  }
+}
+
 TEST(BackupClock, the_synchronisation_after_a_reboot_counts_at_once) {
   SteppingClock host;
   const std::string record = BackupClock(host).new_record("boot");
