@@ -15,15 +15,22 @@ changes_servers = event("processes operator", unless="single")
 
 def join(run, host: Host, flags: list[str] | None = None) -> None:
     """Starts a node that is no member. Join tokens and certificates expire, so a node may refuse
-    to start while a clock is wrong. It must say so, and join at a later attempt."""
+    to start while a clock is wrong, or start with its old certificate and stay out. It must say so,
+    and join at a later attempt."""
     def has_started():
-        if not host.is_running():
-            require(re.search(r"cannot join with the join token.*(clock|expired)",
-                              host.last_words()), "availability", host.last_words())
-            time.sleep(1)
-            host.start(*run.cluster.join_flags())
-        return host.ask("GET", "/v1/agent/live", timeout=1).status == 200
+        nonlocal logged
+        is_live = host.ask("GET", "/v1/agent/live", timeout=1).status == 200
+        if host.is_running() and "does not rejoin by itself" not in host.log()[logged:]:
+            return is_live
+        require(re.search(r"cannot join with the join token.*(clock|expired)", host.log()[logged:]),
+                "availability", host.last_words())
+        host.kill()
+        time.sleep(1)
+        logged = len(host.log())
+        host.start(*run.cluster.join_flags())
+        return False
     flags = flags or run.cluster.join_flags()
+    logged = len(host.log())
     with impaired(host):
         host.start(*flags)
         if flags and any(one.family == "clocks" for one in run.step.events):
