@@ -26,6 +26,11 @@ constexpr std::uint64_t small_removal_rows_max = 256;
 
 std::string space_text(std::uint64_t bytes) { return bytes_in_words(static_cast<double>(bytes)); }
 
+std::string batch_advice(std::uint64_t keys) {
+  return "write refused: the disk has no room for the events of this delete: delete at most " +
+         counted(keys, "key") + " at a time, with a longer prefix or with `etcdctl del FIRST END`";
+}
+
 }  // namespace
 
 bool adds_to_state(const Command& command) { return may_grow(command.body); }
@@ -118,23 +123,19 @@ std::optional<std::string> GrowthGuard::refusal_for(SpaceClass kind, std::uint64
 }
 
 Result<void> GrowthGuard::admit_removal(const CommandBody& body, std::uint64_t rows) const {
-  if (!usage_) return {};
   const bool is_small = rows <= small_removal_rows_max;
   // Refuse only key deletes. Sessions and leases must end, so their steps wait for space instead.
-  if (!(is_small ? budget_.fits_small_delete() : budget_.fits_removal_step()) && deletes_keys(body))
-    return fail(ErrorCode::failed, Reason::no_space, "write refused: " + disk_refusal());
+  if (!usage_ || (is_small && budget_.fits_small_delete()) || !deletes_keys(body)) return {};
+  const std::uint64_t room = budget_.fits_removal_step() ? budget_.room_for_delete() : 0;
+  const auto* const txn = budget_.fits_small_delete() ? etcd_txn_in(body) : nullptr;
   // Skip the estimate if there is room for the whole state, because no delete needs more.
-  if (is_small || store_ == nullptr || budget_.room_for_delete() >= usage_->data_bytes) return {};
-  const auto* const txn = etcd_txn_in(body);
-  if (txn == nullptr || !deletes_keys(body)) return {};
-  const auto reader = store_->make_reader();
-  const auto keys = etcd_delete_limit(*txn, reader->open().rows(), budget_.room_for_delete());
-  if (!keys) return {};
-  return fail(ErrorCode::too_large, Reason::no_space,
-              fmt::format("write refused: the disk has no room for the events of this delete: "
-                          "delete at most {} at a time, with a longer prefix or with `etcdctl del "
-                          "FIRST END`",
-                          counted(*keys, "key")));
+  if (txn != nullptr && store_ != nullptr && room < usage_->data_bytes) {
+    const auto reader = store_->make_reader();
+    if (const auto keys = etcd_delete_limit(*txn, reader->open().rows(), room))
+      return fail(ErrorCode::too_large, Reason::no_space, batch_advice(*keys));
+  }
+  if (budget_.fits_removal_step()) return {};
+  return fail(ErrorCode::failed, Reason::no_space, "write refused: " + disk_refusal());
 }
 
 Result<void> GrowthGuard::admit(const Command& command, std::uint64_t bytes) {

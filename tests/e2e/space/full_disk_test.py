@@ -93,6 +93,15 @@ class FullDisk(unittest.TestCase):
             self.etcd("kv/txn", success=[{"request_put": {"key": base64_of(key), **options}}
                                          for key in batch])
 
+    def delete_etcd_below(self, end: str) -> int:
+        """Deletes from old/ on. Returns 0, or the number of keys that the refusal allows."""
+        answer = self.etcd("kv/deleterange", may_fail=True, key=base64_of("old/"),
+                           range_end=base64_of(end))
+        if "header" in answer:
+            return 0
+        self.assertIn("at most", answer["message"])
+        return int(re.findall(r"at most ([\d,]+) key", answer["message"])[0].replace(",", ""))
+
     def zookeeper(self) -> zookeeper_client.ZooKeeper:
         with self.server.visited():
             client = zookeeper_client.connect("127.0.0.1:2181")
@@ -193,21 +202,20 @@ class FullDisk(unittest.TestCase):
         self.put_etcd(names("leased/", KEYS // 4), lease=lease)
         self.fill_disks("Run `etcdctl del --prefix PREFIX`")
         self.try_own_work()
-
-        def delete_below(end: str) -> int:
-            """Returns 0, or the number of keys that the refusal allows."""
-            answer = self.etcd("kv/deleterange", may_fail=True, key=base64_of("old/"),
-                               range_end=base64_of(end))
-            if "header" in answer:
-                return 0
-            self.assertIn("at most", answer["message"])
-            return int(re.findall(r"at most ([\d,]+) key", answer["message"])[0].replace(",", ""))
-        while allowed := delete_below("old0"):
-            if not delete_below(left[:allowed][-1] + "0"):
+        while allowed := self.delete_etcd_below("old0"):
+            if not self.delete_etcd_below(left[:allowed][-1] + "0"):
                 left = left[allowed:] or left[-1:]
         self.assertLess(len(left), KEYS, "the whole range has fitted")
         self.etcd("lease/revoke", ID=lease)
         self.expect_recovery()
+
+    def test_an_etcd_range_gets_a_batch_size_with_the_least_space_for_a_delete(self) -> None:
+        self.start(servers=1)
+        keys = names("old/", 300)
+        self.put_etcd(keys)
+        self.fill_disks("on that disk", free_mib=8)
+        self.assertEqual(self.delete_etcd_below("old0"), 1)
+        self.assertEqual(self.delete_etcd_below(keys[1]), 0)
 
     def test_znodes_are_deleted_as_advised(self) -> None:
         self.start()
