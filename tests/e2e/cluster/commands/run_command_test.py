@@ -45,7 +45,9 @@ class Wrapped:
     """The application under `conclave run`."""
 
     def __init__(self, test, address, flags, ready, port):
-        self.folder = pathlib.Path(test.enterContext(tempfile.TemporaryDirectory()))
+        # The application outlives the killed wrapper for a moment, and writes a file as it ends.
+        self.folder = pathlib.Path(
+            test.enterContext(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
         self.port = port or free_port()
         if ready:
             self.create("ready")
