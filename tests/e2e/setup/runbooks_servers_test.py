@@ -116,7 +116,11 @@ class Servers(RunbookCase):
         self.values["server-3"] = dead.host
         new = self.new_host()
         self.assertRegex(self.take("servers#A dead server")[0], "^apt-get install ")
-        self.follow("servers#A dead server", 3, on=new)
+        self.follow("servers#A dead server", 1, on=new)
+        reminder = f"revoke its certificate with `conclave force-leave {dead.host}`"
+        eventually(lambda: reminder in survivor.run("doctor")[1])
+        self.follow("servers#A dead server", 2, on=new)
+        eventually(lambda: reminder not in survivor.run("doctor")[1])
         self.await_shown("servers#A dead server")
         self.await_voters(survivor, emptied, new)
 

@@ -416,6 +416,18 @@ TEST(Rules, a_new_server_may_await_its_vote_for_a_minute) {
   EXPECT_EQ(evaluate(facts).problems.at(0).name, "no_failure_tolerance");
 }
 
+TEST(Rules, a_replaced_server_is_noted_while_its_certificate_is_valid) {
+  Facts facts = healthy_facts();
+  facts.security = api::SecurityReport{};
+  facts.security->step = "closed";
+  const std::vector<std::string> usual = evaluate(facts).notes;
+  facts.state.dead_servers.emplace_back().name = "s9";
+  EXPECT_TRUE(evaluate(facts).problems.empty());
+  EXPECT_TRUE(evaluate(facts).notes.back().ends_with("with `conclave force-leave s9`."));
+  facts.security->step = "open";
+  EXPECT_EQ(evaluate(facts).notes, usual);
+}
+
 TEST(Rules, no_command_needs_systemd_on_nodes_without_a_unit) {
   for (const Cause& cause : causes) {
     Facts facts = healthy_facts();

@@ -5,6 +5,7 @@
 #include <chrono>
 
 #include "base/core/host_port.h"
+#include "base/core/humanize.h"
 #include "daemon/operations/problems/rules/rule.h"
 
 namespace conclave::daemon::problems {
@@ -22,6 +23,14 @@ std::vector<std::string> peer_notes(const Facts& facts) {
     if (awaits_vote(server, facts.now)) {
       notes.push_back(
           fmt::format("Servers: {} has just joined, and does not vote yet.", server.name));
+    }
+  }
+  if (facts.security && facts.security->step != "open") {
+    for (const api::Member& server : facts.state.dead_servers) {
+      notes.push_back(
+          fmt::format("Security: {} was removed as dead, but may still rejoin. If its host is "
+                      "lost, revoke its certificate with `conclave force-leave {}`.",
+                      server.name, shell_operand(server.name)));
     }
   }
   // Omit a refusal as outdated if its peer is a live member, or this agent has found a server.
