@@ -238,6 +238,27 @@ class Identities(SecuredRecovery):
         self.assertEqual({path.name: path.read_bytes() for path in certificate.glob("*.pem")},
                          before)
 
+    def test_server_that_cannot_store_a_revocation_enforces_it(self):
+        self.secure()
+        # A directory in the place of the temporary file makes the write fail, as a full disk does.
+        pathlib.Path(self.server.data_dir, "security/node.json.tmp").mkdir()
+        self.assertIn("are revoked", self.run_command("force-leave", "agent"))
+        self.soon(lambda: "cannot store its" in self.run_command("doctor", code=None),
+                  "the server has stored the revocation")
+        self.soon(lambda: self.agent.get("/v1/catalog/nodes").status != 200, "it is still served")
+
+    def test_unusable_https_certificate_does_not_delay_a_revocation(self):
+        self.secure()
+        self.server.stop()
+        own = shutil.copytree(pathlib.Path(self.server.data_dir, "security"), self.scratch / "own")
+        self.server.extra["tls"] = {"https": {"cert_file": str(own / "node.pem"),
+                                              "key_file": str(own / "node-key.pem")}}
+        self.server.start(wait=False)
+        self.soon(lambda: self.agent.get("/v1/catalog/nodes").status == 200, "it is not served")
+        (own / "node.pem").unlink()
+        self.assertIn("are revoked", self.run_command("force-leave", "agent"))
+        self.soon(lambda: self.agent.get("/v1/catalog/nodes").status != 200, "it is still served")
+
     def test_leader_is_not_reported_as_locked_out(self):
         self.secure()
         self.assertIn("transfer-leader", self.run_command("force-leave", "server-0", code=1))

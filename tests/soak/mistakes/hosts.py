@@ -11,6 +11,8 @@ from testbed.datacenter import Datacenter
 from testbed.host import Host
 from violations import require
 
+REVOCATION_S = 5  # Until every server refuses a revoked certificate.
+
 
 class SetUpByCommand(Datacenter):
     """Its hosts get their configuration from `cluster init` or `cluster join`."""
@@ -189,7 +191,9 @@ class Removal(Runbook):
         """The node still runs."""
         self.add_victim()
         self.succeed(self.host, self.command(self.host))
+        self.cluster.wait(lambda: not serves(self.victim), "the removed node passes writes",
+                          "access", REVOCATION_S)
         self.run.diagnosis.expect("kept-out", self.victim.node)
-        self.expect(not serves(self.victim), "access", "the removed node passes writes")
+        self.expect(not serves(self.victim), "access", "the removed node passes writes again")
         self.victim.kill()
         self.verify()

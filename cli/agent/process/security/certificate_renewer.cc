@@ -209,15 +209,17 @@ Task<Result<void>> CertificateRenewer::take(daemon::SecurityReply reply) {
   const Nanos now = clock_.wall_now();
   const bool can_wait = valid_from_ <= now && expires_at_ - now > report_period_max;
   if (received.number < stored_.number && can_wait) co_return Result<void>();
+  const bool is_current = received.number >= std::max<std::uint64_t>(stored_.number, 1);
+  // Revoke before writing any file, so that a full disk does not keep a removed node in.
+  if (is_current) tls_.revoke(received);
   if (auto taken = take_credentials(reply); !taken) co_return taken;
-  if (received.number < std::max<std::uint64_t>(stored_.number, 1)) co_return Result<void>();
+  if (!is_current) co_return Result<void>();
   if (received.token.empty()) received.token = stored_.token;
   if (received != stored_) {
     if (auto result = store_node_security(data_dir_, received); !result) co_return result;
     if (received.token != stored_.token || received.step != stored_.step) next_apply_ = Nanos{};
     const bool has_other_token = received.token != stored_.token;
     stored_ = std::move(received);
-    tls_.revoke(stored_);
     if (has_other_token && step_ == stored_.step) co_await apply_step();
   }
   if (step_ != stored_.step && clock_.boot_now() >= next_apply_) co_await apply_step();

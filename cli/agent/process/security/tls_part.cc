@@ -242,11 +242,16 @@ void TlsPart::reload_grpc() {
 
 Result<void> TlsPart::reload() {
   reload_grpc();
-  CONCLAVE_TRY(https_->reload(with_revoked(https_options_)));
-  if (etcd_ != nullptr) CONCLAVE_TRY(etcd_->reload(with_revoked(etcd_options_)));
-  if (zookeeper_ != nullptr) CONCLAVE_TRY(zookeeper_->reload(with_revoked(zookeeper_options_)));
-  CONCLAVE_TRY(issued_->reload(issued_options_));
-  return nodes_->reload(nodes_now());
+  // Try every port, so that one unusable file keeps no renewal or revocation from the others.
+  const Result<void> results[] = {
+      https_->reload(with_revoked(https_options_)),
+      etcd_ != nullptr ? etcd_->reload(with_revoked(etcd_options_)) : Result<void>(),
+      zookeeper_ != nullptr ? zookeeper_->reload(with_revoked(zookeeper_options_)) : Result<void>(),
+      issued_->reload(issued_options_), nodes_->reload(nodes_now())};
+  for (const Result<void>& result : results) {
+    if (!result) return result;
+  }
+  return {};
 }
 
 void TlsPart::reconfigure(const AgentConfig& config) {
