@@ -111,6 +111,8 @@ class Servers(RunbookCase):
         dead, survivor, emptied = self.found_three()
         self.server = self.other.host = survivor
         dead.node.crash()
+        # With QUICK_VOTES, a server that joined sooner would become a fourth voter.
+        eventually(lambda: re.search(rf"{dead.host} .* failed", survivor.run("members")[1]))
         self.await_shown("servers#A dead server")
         self.values["TOKEN"] = bare_line(self.follow("servers#A dead server", 1))
         self.values["server-3"] = dead.host
