@@ -181,11 +181,10 @@ Result<SecurityReply> SecurityController::answer(const SecurityCall& call) {
                .revision = stored_revision(snapshot.rows()),
                .more = deps_.options.certifies_agents ? call.more : CertificateNames{}},
               call.certificate, *security, *deps_.options.access.seal, clock));
+  // A node with a new certificate calls back soon: `doctor` and a rotation go by what it presents.
   const Nanos due =
-      renewal_due(reply.certificate.empty() ? call.certificate : reply.certificate, *security, now);
+      reply.certificate.empty() ? renewal_due(call.certificate, *security, now) : Nanos{};
   reply.ask_again = std::clamp(due, ask_again_min, ask_again_max);
-  // Have the node call back soon: a rotation waits until the node presents its new certificate.
-  if (security->rotated_at != 0 && !reply.certificate.empty()) reply.ask_again = ask_again_min;
   return reply;
 }
 

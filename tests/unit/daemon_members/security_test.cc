@@ -151,6 +151,17 @@ TEST_F(SecurityTest, any_server_renews_certificates_in_the_second_half_of_their_
                            public_key_of(key).value()));
 }
 
+TEST_F(SecurityTest, a_node_reports_a_new_certificate_at_once) {
+  start_servers(1);
+  close_up_to(certified, 1);
+  const std::string first = report_step(1, certified)->certificate;
+  clock.now += hours(71);
+  const auto renewed = report_step(1, certified, first);
+  ASSERT_NE(renewed->certificate, "");
+  EXPECT_LT(renewed->ask_again, seconds(1)) << "until then, doctor sees the old certificate";
+  EXPECT_EQ(report_step(1, certified, renewed->certificate)->ask_again, hours(1));
+}
+
 TEST_F(SecurityTest, a_name_is_certified_for_its_owner_only) {
   start_servers(1);
   close_up_to(certified, 1);
