@@ -40,6 +40,14 @@ std::optional<api::HealthCheck> current_maintenance(Access access,
   return check;
 }
 
+Task<Result<void>> require_valid_token(Access access) {
+  co_return co_await authorize(access.context, access.requester, [&]() -> Result<void> {
+    if (!access.context->settings->acl.enabled) return {};
+    CONCLAVE_TRY(grant_now(*access.context, *access.requester));
+    return {};
+  });
+}
+
 /// Authorizes the change, and replaces its node and service ID with the catalog's spelling.
 Task<Result<void>> resolve_target(Access access, MaintenanceChange* change) {
   CONCLAVE_CO_TRY(co_await catch_up(access.context, access.requester));
@@ -48,6 +56,7 @@ Task<Result<void>> resolve_target(Access access, MaintenanceChange* change) {
     const auto service =
         find_service(whole_state(*access.context).rows(), change->node, change->service_id);
     if (!node || !service) {
+      CONCLAVE_CO_TRY(co_await require_valid_token(access));
       co_return fail(ErrorCode::not_found,
                      fmt::format("Unknown service ID {} on node {}", in_quotes(change->service_id),
                                  in_quotes(change->node)));

@@ -115,6 +115,8 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
       {put_it, "/v1/catalog/register", "/v1/catalog/register", "---++",
        R"({"Node":"another","Address":"10.0.0.8"})"},
       {put_it, "/v1/catalog/maintenance/:", "/v1/catalog/maintenance/hidden?enable=false", "---++"},
+      {put_it, "/v1/catalog/maintenance/:", "/v1/catalog/maintenance/hidden?enable=false&service=x",
+       "+-+++"},
       {put_it, "/v1/catalog/deregister", "/v1/catalog/deregister", "---++",
        R"({"Node":"another"})"},
 
