@@ -179,7 +179,10 @@ Task<void> Syncer::push() {
     busy_ = true;
     // This pass serves all calls made so far, even if it fails: no call waits for two passes.
     const std::uint64_t covers = requested_;
-    if (!co_await pass()) note_failure();
+    if (!co_await pass()) {
+      // Never postpone the full sync: the push may fail until that has repaired the catalog.
+      next_full_ = std::min(next_full_, clock_.boot_now() + retry_delay(++failures_, rng_.next()));
+    }
     end_turn(covers);
   }
 }
@@ -210,16 +213,11 @@ Task<bool> Syncer::full_sync() {
     nodes_ = std::max<std::size_t>(nodes, 1);
     next_full_ = clock_.boot_now() + full_sync_delay(options_.full_interval, nodes_, rng_.next());
   } else {
-    note_failure();
+    next_full_ = clock_.boot_now() + retry_delay(++failures_, rng_.next());
   }
   if (is_outdated_) sync_after_restore();
   end_turn(covers);
   co_return done;
-}
-
-void Syncer::note_failure() {
-  failures_ += 1;
-  next_full_ = clock_.boot_now() + retry_delay(failures_, rng_.next());
 }
 
 Task<bool> Syncer::pass() {

@@ -92,7 +92,6 @@ class Syncer {
   Task<void> withdraw_failing(std::vector<api::HealthCheck> checks);
   void log_denied(const std::string& what, const Error& error);
   CatalogRegistration registration() const;
-  void note_failure();
   std::string problem() const;
   std::string token_problem() const;
 

@@ -474,6 +474,22 @@ TEST_F(Sync, the_loop_tries_again_after_a_failure) {
   syncer.stop();
 }
 
+TEST_F(Sync, failing_pushes_do_not_postpone_the_full_sync) {
+  register_web();
+  jobs.start();
+  ASSERT_TRUE(turn_until(loop, [&] { return all_in_sync(); }));
+  fake.refusals["/v1/catalog/register"] = {500, "Unknown service ID"};
+  for (int change = 0; change < 10; ++change) {
+    const auto status = change % 2 == 0 ? CheckStatus::passing : CheckStatus::critical;
+    local.update_check("service:web", status, "");
+    push();
+    clock.advance(400ms);  // Less than any delay before a retry.
+    jobs.run_due();
+  }
+  EXPECT_TRUE(turn_until(loop, [&] { return count("GET /v1/health/node/n1") > 1; }));
+  syncer.stop();
+}
+
 TEST_F(Sync, who_has_told_everything_looks_again_seconds_after_a_server_is_back) {
   register_web();
   jobs.start();
