@@ -16,9 +16,11 @@ Result<std::shared_ptr<ListenerTls>> ListenerTls::open(const TlsOptions& options
 }
 
 Result<void> ListenerTls::reload(const TlsOptions& options) {
-  CONCLAVE_TRY_ASSIGN(TlsContextPtr fresh, build_tls_context(options, TlsSide::server));
+  auto fresh = build_tls_context(options, TlsSide::server);
   const MutexLock lock(mutex_);
-  std::swap(context_, fresh);
+  if (context_ != nullptr) set_revoked(context_.get(), options.revoked);
+  if (!fresh) return std::unexpected(fresh.error());
+  std::swap(context_, *fresh);
   return {};
 }
 

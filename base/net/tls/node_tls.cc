@@ -15,6 +15,7 @@ bool has_cas(const TlsOptions& options) {
 
 Result<std::shared_ptr<NodeCertificates>> NodeCertificates::open(const NodeTlsOptions& options) {
   std::shared_ptr<NodeCertificates> made(new NodeCertificates());
+  CONCLAVE_TRY_ASSIGN(made->listener_, ListenerTls::open({.verify = false}));
   CONCLAVE_TRY(made->reload(options));
   return made;
 }
@@ -40,15 +41,16 @@ Result<void> NodeCertificates::reload(const NodeTlsOptions& options) {
     outgoing.certificate_file.clear();
     outgoing.key_file.clear();
   }
-  CONCLAVE_TRY_ASSIGN(auto listener, ListenerTls::open(incoming));
-  const bool is_tighter = options.verify_outgoing && !options_.verify_outgoing;
+  // Revocations apply even if a file is unusable.
+  const Result<void> loaded = listener_->reload(incoming);
   {
     const MutexLock lock(mutex_);
     revoked_ = options.tls.revoked;
-    verify_incoming_ = options.verify_incoming;
+    if (loaded) verify_incoming_ = options.verify_incoming;
   }
+  if (!loaded) return loaded;
+  const bool is_tighter = options.verify_outgoing && !options_.verify_outgoing;
   options_ = options;
-  listener_ = std::move(listener);
   caller_ = std::make_unique<TlsContext>(std::move(outgoing));
   if (!is_tighter) return {};
   for (const auto& callback : tightened_) callback();

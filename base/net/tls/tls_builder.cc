@@ -12,6 +12,7 @@
 #include <cstring>
 #include <filesystem>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "base/core/bytes.h"
@@ -22,6 +23,7 @@
 #include "base/net/tls/x509_build.h"
 #include "base/run/clock_readings.h"
 #include "base/run/file.h"
+#include "base/run/mutex.h"
 
 namespace conclave {
 namespace {
@@ -306,6 +308,21 @@ Nanos choose_verification_time(X509_STORE_CTX* chain) {
   return is_valid ? Nanos{} : times.front() - nearest;
 }
 
+/// A context's revocation list. It lives as long as the context, which connections share.
+struct Revocations {
+  Mutex mutex;
+  std::vector<RevokedCertificates> revoked GUARDED_BY(mutex);
+};
+
+void free_revocations(void*, void* list, CRYPTO_EX_DATA*, int, long, void*) {
+  delete static_cast<Revocations*>(list);
+}
+
+int revocations_index() {
+  static const int index = SSL_CTX_get_ex_new_index(0, nullptr, nullptr, nullptr, free_revocations);
+  return index;
+}
+
 /// Runs the standard verification, then checks key usage and the cluster's revocation list.
 int verify_chain(X509_STORE_CTX* chain, void* list) {
   const auto node = certified_node(X509_STORE_CTX_get0_cert(chain));
@@ -321,20 +338,15 @@ int verify_chain(X509_STORE_CTX* chain, void* list) {
   if (ahead != Nanos{})
     return reject(ahead > Nanos{} ? X509_V_ERR_CERT_HAS_EXPIRED : X509_V_ERR_CERT_NOT_YET_VALID);
   if (!allows_use(chain)) return reject(X509_V_ERR_INVALID_PURPOSE);
-  const auto& revoked = *static_cast<const std::vector<RevokedCertificates>*>(list);
-  return node && is_revoked(*node, revoked) ? reject(X509_V_ERR_CERT_REVOKED) : 1;
+  auto& revocations = *static_cast<Revocations*>(list);
+  const MutexLock lock(revocations.mutex);
+  return node && is_revoked(*node, revocations.revoked) ? reject(X509_V_ERR_CERT_REVOKED) : 1;
 }
 
-void free_revoked(void*, void* list, CRYPTO_EX_DATA*, int, long, void*) {
-  delete static_cast<std::vector<RevokedCertificates>*>(list);
-}
-
-/// Installs verify_chain(). The copied revocation list lives as long as the context, which
-/// connections share.
-bool verify_as_go_does(SSL_CTX* context, const std::vector<RevokedCertificates>& revoked) {
-  static const int index = SSL_CTX_get_ex_new_index(0, nullptr, nullptr, nullptr, free_revoked);
-  auto list = std::make_unique<std::vector<RevokedCertificates>>(revoked);
-  if (SSL_CTX_set_ex_data(context, index, list.get()) != 1) return false;
+/// Installs verify_chain(), with an empty revocation list.
+bool verify_as_go_does(SSL_CTX* context) {
+  auto list = std::make_unique<Revocations>();
+  if (SSL_CTX_set_ex_data(context, revocations_index(), list.get()) != 1) return false;
   SSL_CTX_set_cert_verify_callback(context, verify_chain, list.release());
   // Treat every trusted certificate as a trust anchor, even an intermediate CA without its root.
   return X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN) == 1 &&
@@ -381,13 +393,20 @@ Result<TlsContextPtr> build_tls_context(const TlsOptions& options, TlsSide side)
   SSL_CTX_set_verify_depth(raw, chain_depth_max);
   SSL_CTX_set_verify(raw, verify_mode(options, side), nullptr);
   SSL_CTX_set_default_passwd_cb(raw, refuse_pass_phrase);
-  if (!verify_as_go_does(raw, options.revoked)) return set_up_failed();
+  if (!verify_as_go_does(raw)) return set_up_failed();
+  set_revoked(raw, options.revoked);
   CONCLAVE_TRY(offer(raw, options.protocols));
   if (options.accepts_http2) SSL_CTX_set_alpn_select_cb(raw, select_http2, nullptr);
   CONCLAVE_TRY(trust(raw, options, side));
   CONCLAVE_TRY(trust_more(raw, options, side));
   CONCLAVE_TRY(client ? identify_client(raw, options) : identify_server(raw, options));
   return context;
+}
+
+void set_revoked(ssl_ctx_st* context, std::vector<RevokedCertificates> revoked) {
+  auto& revocations = *static_cast<Revocations*>(SSL_CTX_get_ex_data(context, revocations_index()));
+  const MutexLock lock(revocations.mutex);
+  revocations.revoked = std::move(revoked);
 }
 
 }  // namespace conclave

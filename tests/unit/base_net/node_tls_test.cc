@@ -227,6 +227,17 @@ TEST_F(CertifiedPort, refuses_revoked_certificates_on_both_sides) {
       says(meet(with(one.strict()), with(two.strict({{"one", 6}}))), "certificate was revoked"));
 }
 
+TEST_F(CertifiedPort, takes_a_revocation_even_if_its_own_certificate_file_is_unusable) {
+  const NodeTls called = with(one.strict());
+  NodeTlsOptions unusable = one.strict({{"two", 6}});
+  unusable.tls.certificate_file += ".missing";
+  EXPECT_FALSE(called.certificates->reload(unusable));
+  EXPECT_TRUE(says(meet(called, with(two.strict())), "revoked certificate"));
+  const CertifiedNode connected{.name = "two", .id = "id", .revision = 5};
+  EXPECT_TRUE(called.certificates->is_revoked(connected, true));
+  EXPECT_EQ(meet(called, with(one.strict())), "welcome");
+}
+
 TEST_F(CertifiedPort, unauthenticated_peers_may_only_request_a_certificate) {
   const NodeTls untrusted(nullptr, NodeCertificates::of_unauthenticated());
   EXPECT_TRUE(says(meet(with(one.strict()), untrusted), "presented no certificate"));
