@@ -124,6 +124,7 @@ Result<void> Served::take(std::string_view bytes) {
 Result<void> Served::begin(const RpcFrame& frame) {
   CONCLAVE_TRY_ASSIGN(auto call, inbox_.add(frame));
   if (!call) return {};
+  if (stream_->is_revoked()) return fail(ErrorCode::denied, "its certificate was revoked");
   context_->calls.add();
   if (context_->refuses_calls || context_->stopped) {
     refuse_call(call->id, ErrorCode::io, "this node is stopping");

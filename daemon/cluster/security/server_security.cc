@@ -32,9 +32,16 @@ ServerSecurity::ServerSecurity(MembershipDependencies& deps, api::RpcHandlers& h
                  .log_as = "acl",
                  .begin = [this] { acl_.begin_term(); },
                  .run = [this](JobRun run) { return acl_.reconcile(run); }});
-  deps.jobs.add({.name = "security_status", .period = 250ms, .run = [this] {
-                   return controller_.refresh();
-                 }});
+  Job& status = deps.jobs.add({.name = "security_status", .period = 250ms, .run = [this] {
+                                 return controller_.refresh();
+                               }});
+  // A forced leave revokes a node's certificate, and then removes the node or its token. Notice
+  // the revocation at that point, before the command returns.
+  deps.replica.on_changes([&status](const std::shared_ptr<const ChangeSet>& changes) {
+    for (const Topic& topic : changes->topics) {
+      if (topic.kind == TopicKind::members || topic.kind == TopicKind::acl) return status.wake();
+    }
+  });
   deps.jobs.add({.name = "ca_renewal",
                  .scope = JobScope::term,
                  .period = 10s,

@@ -238,6 +238,13 @@ class Identities(SecuredRecovery):
         self.assertEqual({path.name: path.read_bytes() for path in certificate.glob("*.pem")},
                          before)
 
+    def test_revocation_holds_when_the_command_returns(self):
+        self.secure()
+        self.assertEqual(self.ask(self.agent, "PUT", "/v1/kv/a", b"before").status, 200)
+        self.assertIn("are revoked", self.run_command("force-leave", "agent"))
+        self.assertNotEqual(self.ask(self.agent, "PUT", "/v1/kv/a", b"after").status, 200)
+        self.assertEqual(self.ask(self.server, "GET", "/v1/kv/a?raw").body, b"before")
+
     def test_server_that_cannot_store_a_revocation_enforces_it(self):
         self.secure()
         # A directory in the place of the temporary file makes the write fail, as a full disk does.

@@ -11,8 +11,6 @@ from testbed.datacenter import Datacenter
 from testbed.host import Host
 from violations import require
 
-REVOCATION_S = 5  # Until every server refuses a revoked certificate.
-
 
 class SetUpByCommand(Datacenter):
     """Its hosts get their configuration from `cluster init` or `cluster join`."""
@@ -191,9 +189,7 @@ class Removal(Runbook):
         """The node still runs."""
         self.add_victim()
         self.succeed(self.host, self.command(self.host))
-        self.cluster.wait(lambda: not serves(self.victim), "the removed node passes writes",
-                          "access", REVOCATION_S)
         self.run.diagnosis.expect("kept-out", self.victim.node)
-        self.expect(not serves(self.victim), "access", "the removed node passes writes again")
+        self.expect(not serves(self.victim), "access", "the removed node passes writes")
         self.victim.kill()
         self.verify()

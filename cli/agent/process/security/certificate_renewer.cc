@@ -69,6 +69,8 @@ Result<void> CertificateRenewer::start(const TextList& conflicts) {
 
 void CertificateRenewer::note_decision(const std::string& server, std::uint64_t number) {
   server_ = server;
+  // Fetch a new decision without a pause: it may revoke a certificate.
+  if (number > std::max(number_, stored_.number)) rest_until_ = clock_.boot_now();
   number_ = number;
   // `number` is 0 if the server has lost this node's report, after a restart or an address change,
   // so resend the report. It is also 0 until the cluster's first security decision. So a node that
