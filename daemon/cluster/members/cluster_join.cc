@@ -60,7 +60,10 @@ std::string found_text(const Search& search) {
 
 }  // namespace
 
-ClusterJoin::ClusterJoin(MembershipDependencies& deps) : deps_(deps) {}
+// The search time begins here, so that it includes the probe of the old address by HostGuard, which
+// runs before start() and takes seconds if nothing answers.
+ClusterJoin::ClusterJoin(MembershipDependencies& deps)
+    : deps_(deps), search_end_(deps.clock.boot_now() + search_time) {}
 
 void ClusterJoin::enter(Phase next) {
   using enum Phase;
@@ -525,8 +528,8 @@ Result<void> ClusterJoin::check_copy() const {
 void ClusterJoin::begin_with_log() {
   if (timeline_.holds_back()) return enter(Phase::held_back);
   if (!has_moved()) return take_part();
+  if (phase_ == Phase::held_back) search_end_ = deps_.clock.boot_now() + search_time;
   enter(Phase::looking_for_twin);
-  search_end_ = deps_.clock.boot_now() + search_time;
   log_info("server",
            "this server's address changed from {} to {}: checking that no other process runs as "
            "this server before rejoining",

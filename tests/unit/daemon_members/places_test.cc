@@ -68,6 +68,19 @@ TEST_F(MembershipTest, a_member_whose_address_changed_is_moved) {
   EXPECT_EQ(find_member(back.shared->rows, "n3")->address, "10.0.0.33");
 }
 
+TEST_F(MembershipTest, the_probe_of_the_old_address_counts_towards_the_search_for_an_original) {
+  start_three();
+  auto moved = options(3);
+  moved.node_info.node.address = "10.0.0.33";
+  moved.node_info.rpc_address = "10.0.0.33:8300";
+  start_delay = seconds(2);
+  const TestNode& back = restart(node(3), std::move(moved));
+  run(std::chrono::milliseconds(750));
+  EXPECT_EQ(back.shared, nullptr);
+  run(std::chrono::milliseconds(500));
+  EXPECT_NE(back.shared, nullptr);
+}
+
 TEST_F(MembershipTest, copy_of_a_data_directory_is_refused_permanently) {
   start_three();
   auto copied = options(3);

@@ -181,6 +181,7 @@ TestNode& TestCluster::start(MembershipOptions given, raft::Configuration log) {
                                                  node.options, std::move(callbacks));
   node.security = std::make_unique<ServerSecurity>(node.membership->deps(), node);
   node.on_leadership([&node](bool leading) { node.jobs.set_leading(leading); });
+  clock.now += start_delay;
   node.jobs.start();
   const auto started = node.membership->start();
   EXPECT_TRUE(started) << started.error().message;

@@ -155,6 +155,7 @@ class TestCluster : public testing::Test {
   std::map<std::string, SharedState> clusters;
   std::vector<std::unique_ptr<TestNode>> nodes;
   std::filesystem::path directory;
+  Nanos start_delay{};         ///< Passes between the construction of a node and its start.
   std::string operator_token;  ///< May do everything, where somebody asks.
 
  private:
