@@ -1,4 +1,5 @@
 // Tests what each kind of caller gets from every route.
+#include <boost/algorithm/string/replace.hpp>
 #include <set>
 
 #include "tests/unit/daemon_http/access_fixture.h"
@@ -307,6 +308,25 @@ TEST_F(AccessTest, every_route_enforces_its_permissions) {
     for (const api::Method method : route.methods) {
       EXPECT_TRUE(tried.contains({method, path})) << path << " has no row in this test's table";
     }
+  }
+}
+
+TEST_F(AccessTest, an_invalid_token_is_refused_before_a_missing_object_is_reported) {
+  replica_.apply_now(SetFeatureLevel{supported_feature_level});
+  constexpr std::string_view unknown_id = "00000000-0000-4000-8000-000000000000";
+  const std::pair<std::string_view, std::string_view> missing[] = {{"hidden", "absent"},
+                                                                   {"spare", "absent"},
+                                                                   {"n1", "absent"},
+                                                                   {"read", "absent"},
+                                                                   {"<query>", unknown_id}};
+  for (Row& row : rows_of_table(std::string(unknown_id), std::string(unknown_id))) {
+    // A query's name is resolved first, because the query may bring its own token.
+    if (row.outcome[1] != '-' || row.route.starts_with("/v1/query/:/")) continue;
+    for (std::string* text : {&row.target, &row.body}) {
+      for (const auto& [name, other] : missing) boost::replace_all(*text, name, other);
+    }
+    const Answer answer = ask("wrong", row.method, row.target, row.body);
+    EXPECT_TRUE(is_refused(answer)) << row.target << " " << row.body << ": " << refusal(answer);
   }
 }
 
