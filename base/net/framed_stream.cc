@@ -231,9 +231,10 @@ Task<void> FramedStream::close_with(std::shared_ptr<FramedStream> stream, std::s
     // peer may never see the answer.
     std::string unread(farewell_bytes_max / 16, '\0');
     for (std::size_t total = 0; stream->open_ && total < farewell_bytes_max;) {
-      const Result<std::size_t> size = co_await stream->read_some(unread);
-      if (!size || *size == 0) break;
-      total += *size;
+      const auto [error, size] =
+          co_await stream->socket_.async_read_some(asio::buffer(unread), as_result);
+      if (error) break;
+      total += size;
     }
   }
   stream->close();

@@ -115,11 +115,14 @@ Task<Greeting> read_hello(std::shared_ptr<FramedStream> stream) {
 /// TLS, and what the caller must show for it.
 Task<Greeting> protect(std::shared_ptr<FramedStream> stream, NodeTls tls) {
   const Result<void> done = co_await stream->start_tls(tls, true);
-  if (!done &&
-      (done.error().code == ErrorCode::denied || done.error().reason == Reason::tls_alert)) {
-    note_refused_caller(*stream, done.error().message);
+  if (!done) {
+    Greeting failed = broken_off(*stream, done.error().message);
+    if (done.error().code == ErrorCode::denied || done.error().reason == Reason::tls_alert) {
+      note_refused_caller(*stream, done.error().message);
+      co_await FramedStream::close_with(stream, "");  // A reset would hide the TLS alert.
+    }
+    co_return failed;
   }
-  if (!done) co_return broken_off(*stream, done.error().message);
   if (tls.keyring && !stream->tls()->used_key()) {
     const Result<void> shown = co_await ask_for_key(stream, tls.keyring);
     if (!shown) co_return Greeting{.refusal = Refusal{RefusalCode::encrypt, shown.error().message}};

@@ -227,6 +227,16 @@ TEST_F(CertifiedPort, refuses_revoked_certificates_on_both_sides) {
       says(meet(with(one.strict()), with(two.strict({{"one", 6}}))), "certificate was revoked"));
 }
 
+TEST_F(CertifiedPort, tells_the_reason_to_a_caller_that_writes_after_the_refusal) {
+  // In TLS 1.3, the caller's handshake ends before the port has checked its certificate.
+  examine = [&](const TlsStream&) -> Result<std::string> {
+    loop.context().run_for(100ms);
+    return "details";
+  };
+  EXPECT_TRUE(
+      says(meet(with(one.strict({{"two", 6}})), with(two.strict())), "revoked certificate"));
+}
+
 TEST_F(CertifiedPort, takes_a_revocation_even_if_its_own_certificate_file_is_unusable) {
   const NodeTls called = with(one.strict());
   NodeTlsOptions unusable = one.strict({{"two", 6}});
