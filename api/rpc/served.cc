@@ -124,8 +124,11 @@ Result<void> Served::take(std::string_view bytes) {
 Result<void> Served::begin(const RpcFrame& frame) {
   CONCLAVE_TRY_ASSIGN(auto call, inbox_.add(frame));
   if (!call) return {};
-  if (stream_->is_revoked()) return fail(ErrorCode::denied, "its certificate was revoked");
   context_->calls.add();
+  if (stream_->is_revoked()) {
+    refuse_call(call->id, ErrorCode::denied, "the certificate of " + peer_.name + " was revoked");
+    return {};
+  }
   if (context_->refuses_calls || context_->stopped) {
     refuse_call(call->id, ErrorCode::io, "this node is stopping");
     return {};
