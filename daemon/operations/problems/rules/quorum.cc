@@ -325,9 +325,10 @@ constexpr Rule quorum_table[] = {
      "systemctl start conclave-server"},
     {"node_refused", Severity::warning, Kind::node, node_refused,
      "{0} is running, but the cluster refuses it: {1}.",
-     "If that is intended, stop it. A removed server returns when you run `conclave join ADDRESS` "
-     "on it. A node whose certificate is refused needs a new one: give `conclave cluster join` a "
-     "new join token.",
+     "If that is intended, stop it. If its certificate is refused, it needs a new one: stop it, "
+     "and "
+     "give `conclave cluster join` a new join token. A removed server with a valid certificate "
+     "returns when you run `conclave join ADDRESS` on it.",
      "conclave members"},
     {"server_not_ready", Severity::warning, Kind::node, server_not_ready,
      "Server {0} is not ready, and sends its clients to the others: {1}.",
