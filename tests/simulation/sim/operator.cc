@@ -33,9 +33,11 @@ void World::operate() {
 
 void World::change_membership(SimServer& leads) {
   const raft::Configuration& configuration = leads.node().configuration();
+  if (!configuration.outgoing.empty()) return;
+  // Neither a new learner nor the removal of a lost server can cost the quorum.
   const auto change_one = [&](Kind kind, const SimServer& server) {
     const MembershipChange one = change_of(kind, server);
-    change(leads, std::span(&one, 1));
+    static_cast<void>(leads.host().change_membership(std::span(&one, 1)));
   };
   for (const auto& server : servers_) {
     const raft::Server* member = find_server(configuration, server->id());

@@ -34,8 +34,7 @@ Executor no_executor() {
 /// In a table that no client reads.
 void apply_differently(SimServer& server, const Entry& entry) {
   constexpr std::uint64_t from_index = 50;
-  const bool is_faulty = server.id().value == "b" && server.incarnation()[0] == 1;
-  if (!is_faulty || entry.index.value < from_index) return;
+  if (entry.index.value < from_index) return;
   server.disk().store.put(daemon::name_key(daemon::Table::node_ids, "stray"), "row");
 }
 
@@ -128,7 +127,7 @@ void SimReplica::apply_entry(const Entry& entry, daemon::ChangeSet& changes) {
   }
   daemon::record_time(time, store);
   cluster_clock_.applied(time.cluster_time_ms);
-  if (is(Mutant::apply_differs)) apply_differently(server_, entry);
+  if (server_.applies_differently()) apply_differently(server_, entry);
   store.advance(std::move(position));
   show_applied(server_, entry);
   outside.truth.applied(entry, *payload, outcomes, store);

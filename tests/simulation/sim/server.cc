@@ -183,6 +183,10 @@ void SimServer::cannot_read_until(SimTime time) {
   say("cannot read its data");
 }
 
+bool SimServer::applies_differently() const {
+  return is(Mutant::apply_differs) && id().value == "b" && incarnation()[0] == 1;
+}
+
 void SimServer::crash_in_next_write(Action then) {
   if (runs()) doom_ = std::move(then);
 }

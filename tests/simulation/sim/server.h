@@ -102,6 +102,8 @@ class SimServer final : public raft::LogPort,
   void jump_wall_clock(std::int64_t seconds_forth) { wall_offset_s_ += seconds_forth; }
 
   bool runs() const { return host_ != nullptr; }
+  /// Whether this is the faulty server of Mutant::apply_differs, and has not been healed yet.
+  bool applies_differently() const;
   bool paused() const { return paused_until_ > outside_.timeline.now(); }
   /// Runs, and is able to do something now.
   bool answers() const { return runs() && !paused(); }

@@ -85,6 +85,8 @@ TEST(Simulation, verification_heals_a_difference_in_apply) {
   // In this seed, the faulty server is one of only two voters when it learns that its state
   // differs.
   EXPECT_EQ(run_seed(46, totals, {.quiet_time = 120 * seconds}), "");
+  // Simulator bug: it destroyed a second disk of four just before the quarantine.
+  EXPECT_EQ(run_seed(47, totals, {.quiet_time = 120 * seconds}), "");
   mutate(Mutant::none);
   EXPECT_GE(totals.percent_of_runs("quarantines"), 50U);
 }
