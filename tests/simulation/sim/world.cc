@@ -224,8 +224,8 @@ bool World::quorum_holds(const raft::Configuration& configuration, raft::Index i
 bool World::has_enough(const raft::Configuration& configuration, const SimServer* without) const {
   return has_quorum(configuration, [&](const raft::NodeId& id) {
     const SimServer& server = *servers_[Network::number_of(id)];
-    // A server that differs discards its state unaware that `without` has just lost its disk.
-    if (without != nullptr && server.applies_differently()) return false;
+    // Once a verification has begun, a server that differs may discard its state at any time.
+    if (without != nullptr && server.applies_differently() && !digests_.empty()) return false;
     return &server != without && !server.disk().damaged &&
            find_member(configuration, id, server.incarnation()) != nullptr;
   });
