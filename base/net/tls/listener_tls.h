@@ -19,7 +19,7 @@ class ListenerTls {
   /// Reads the files; errors name the one at fault. Without a certificate every handshake fails.
   static Result<std::shared_ptr<ListenerTls>> open(const TlsOptions& options);
 
-  /// Replaces the context, for new connections only. On error, nothing changes.
+  /// Replaces the context, for new connections only. On error, only the revocation list changes.
   Result<void> reload(const TlsOptions& options);
   /// Creates the session for one accepted connection; nullptr only if memory runs out.
   TlsContext::Session new_session() const;

@@ -29,7 +29,7 @@ class NodeCertificates {
   /// For a node that has no CA yet. The node connects with TLS but without verification, so the
   /// calling code must verify the peer itself (DialOptions::examine).
   static std::shared_ptr<NodeCertificates> of_unauthenticated();
-  /// Reloads the files. On error, nothing changes.
+  /// Reloads the files. On error, only the revocation list changes.
   Result<void> reload(const NodeTlsOptions& options);
 
   /// Registers a callback for when verify_outgoing is turned on. Connections that are open at that
