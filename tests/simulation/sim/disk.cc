@@ -44,7 +44,8 @@ void SimDisk::persist(const Write& write, Observer& observer) {
   if (write.hard_state) {
     raft::HardState stored = *write.hard_state;
     if (is(Mutant::vote_not_stored)) stored.voted_for = {};
-    observer.wrote({id, incarnation}, stored);
+    // A copy may store a term before its original does. Only a vote counts for both.
+    if (!is_copy || !stored.voted_for.value.empty()) observer.wrote({id, incarnation}, stored);
     log.hard_state = stored;
   }
   if (write.base) {

@@ -43,6 +43,7 @@ struct SimDisk {
   bool damaged = false;  ///< A record in the middle of the log does not verify.
   bool has_been_damaged = false;
   bool is_in_doubt = false;
+  bool is_copy = false;
   raft::Index forgot_through;  ///< It may have acknowledged entries up to here, and lost them.
 
   std::uint64_t truncations = 0;

@@ -44,6 +44,7 @@ SimServer::SimServer(std::size_t number, const SimServer& original)
       disk_(original.disk_),
       address_(fmt::format("copy-{}", number)),
       clock_rate_(original.clock_rate_) {
+  disk_.is_copy = true;
   disk_.crash(outside_.rng);
 }
 

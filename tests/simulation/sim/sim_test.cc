@@ -65,6 +65,8 @@ TEST(Simulation, seeds_that_once_found_something_hold) {
   for (const std::uint64_t seed : regressions) {
     EXPECT_EQ(run_seed(seed, totals), "") << "seed " << seed;
   }
+  // Simulator bug: it took the term of a copy for that of the original, whose disk was slow.
+  EXPECT_TRUE(run_seeds({.first = 290109101, .count = 1}, totals));
 }
 
 TEST(Simulation, what_befalls_all_servers_at_once_costs_no_data) {
