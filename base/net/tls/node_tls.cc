@@ -42,7 +42,7 @@ Result<void> NodeCertificates::reload(const NodeTlsOptions& options) {
     outgoing.key_file.clear();
   }
   // Revocations apply even if a file is unusable.
-  const Result<void> loaded = listener_->reload(incoming);
+  Result<void> loaded = listener_->reload(incoming);
   {
     const MutexLock lock(mutex_);
     revoked_ = options.tls.revoked;
