@@ -62,7 +62,7 @@ inline constexpr std::array mutant_names{
     MutantName{Mutant::no_joint_consensus, "no joint consensus"},
     MutantName{Mutant::votes_at_once, "votes at once after a start", 45},
     MutantName{Mutant::dials_the_record, "links to the addresses on record"},
-    MutantName{Mutant::believes_a_copy, "a copied directory takes the place of the original", 4},
+    MutantName{Mutant::believes_a_copy, "a copied directory takes the place of the original", 880},
     MutantName{Mutant::gives_up_unasked, "unreadable data given up unasked"},
     MutantName{Mutant::never_hands_over, "no hand-over from a sick disk"},
     MutantName{Mutant::counts_doubters, "a server in doubt counts"},
