@@ -197,8 +197,8 @@ Task<Result<api::Response>> list_members(AgentContext* context, CallerRequest re
                                          std::string) {
   CONCLAVE_CO_TRY_ASSIGN(const auto filter, filter_parameter<api::AgentMember>(request));
   const bool is_wan = !request.parameter("wan").value_or("").empty();
-  std::vector<api::AgentMember> members =
-      co_await (is_wan ? wan_members(context) : all_members(context));
+  auto listing = is_wan ? wan_members(context) : all_members(context);
+  std::vector<api::AgentMember> members = co_await std::move(listing);
   const std::size_t filtered = std::erase_if(members, [&](const api::AgentMember& member) {
     return !request.caller->allows(api::Resource::node, api::Level::read, member.name);
   });

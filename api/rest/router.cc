@@ -276,7 +276,8 @@ Task<Response> Router::run(Task<Result<Response>> work, Loop* loop, Form form,
   const Executor here = co_await boost::asio::this_coro::executor;
   if (!begin_) admission_.note_request(here);
   const bool is_here = loop == nullptr || loop->executor() == here;
-  Result<Response> result = co_await (is_here ? std::move(work) : run_on(*loop, std::move(work)));
+  Task<Result<Response>> placed = is_here ? std::move(work) : run_on(*loop, std::move(work));
+  Result<Response> result = co_await std::move(placed);
   if (!result) result = error_response(result.error());
   Response& response = *result;
   if (response.parked) {

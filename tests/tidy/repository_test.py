@@ -106,6 +106,9 @@ class Repository(unittest.TestCase):
     def test_actors_are_it_in_docs_and_headers(self):
         self.expect_none(text_rules.pronouns(self.tree))
 
+    def test_no_conditional_expression_is_awaited(self):
+        self.expect_none(text_rules.awaited_conditionals(self.tree))
+
     def test_the_product_has_no_private_words(self):
         self.expect_none(text_rules.private_words(self.tree))
 

@@ -75,6 +75,15 @@ def pronouns(tree):
                 yield f'{path}:{number}: name the actor, then say "it"'
 
 
+def awaited_conditionals(tree):
+    """GCC 16 miscompiles `co_await (a ? b : c)`: the coroutine may await a moved-from task."""
+    for path in filter(lambda path: path.endswith((".cc", ".h")), tree.paths):
+        text = tree.text(path)
+        for match in re.finditer(r"co_await \([^;{]*\s\?\s", text):
+            number = text.count("\n", 0, match.start()) + 1
+            yield f"{path}:{number}: choose the task in a statement of its own, then await it"
+
+
 def private_words(tree):
     """The product's names and comments use the words of the field."""
     forms = {word + end: better for word, better in PRIVATE_WORDS.items() for end in ("", "s", "d")}

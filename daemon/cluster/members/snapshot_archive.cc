@@ -10,8 +10,8 @@ namespace conclave::daemon {
 
 Task<Result<SnapshotArchive>> save_archive(SnapshotService* snapshots, ClusterOperations* cluster,
                                            bool for_consul, Nanos now, std::string datacenter) {
-  CONCLAVE_CO_TRY_ASSIGN(auto saved,
-                         co_await (for_consul ? snapshots->save_for_consul() : snapshots->save()));
+  auto saving = for_consul ? snapshots->save_for_consul() : snapshots->save();
+  CONCLAVE_CO_TRY_ASSIGN(auto saved, co_await std::move(saving));
   CONCLAVE_CO_TRY_ASSIGN(auto file, open_file(saved.path, O_RDONLY));
   const RaftConfigurationView configuration = co_await cluster->raft_configuration();
   api::ArchiveMeta meta;

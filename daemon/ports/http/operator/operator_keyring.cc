@@ -150,10 +150,10 @@ Task<Result<api::Response>> change_keys(ServerContext* context, api::Request req
                                         Change change) {
   CONCLAVE_CO_TRY_ASSIGN(auto key, named_key(*context, request));
   auto names = sharers_of_keys(*context, request);
-  CONCLAVE_CO_TRY(co_await (
-      names.empty()
-          ? (context->keyring->*change)(std::move(key))
-          : change_shared_keys(context, std::move(request), std::move(names), encode_base64(key))));
+  auto changing = names.empty() ? (context->keyring->*change)(std::move(key))
+                                : change_shared_keys(context, std::move(request), std::move(names),
+                                                     encode_base64(key));
+  CONCLAVE_CO_TRY(co_await std::move(changing));
   co_return api::empty_response();
 }
 
